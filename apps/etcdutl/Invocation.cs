@@ -29,13 +29,6 @@ internal sealed class Invocation(FlagSet flags, Terminal terminal, CancellationT
     /// <summary>Opens database files. It waits for a file's lock as long as <c>--timeout</c> allows.</summary>
     public OfflineDatabase Databases => new(Files, Flags.Duration("timeout") is { Ticks: > 0 } limit ? limit : null, Interrupted);
 
-    /// <summary>For a command that prints sentences.</summary>
-    public void RequireSimpleFormat()
-    {
-        if (Flags.Text("write-out") is not "simple" and var format)
-            throw new ExitException(Etcd.Cli.ExitCode.BadFeature, $"{format} not supported as output format");
-    }
-
     /// <summary>Prints one result in the format that <c>--write-out</c> asks for.</summary>
     public void Print(Report report) => Terminal.Out.Write(report.Format(Flags.Text("write-out")));
 }

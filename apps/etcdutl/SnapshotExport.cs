@@ -18,7 +18,7 @@ internal sealed class SnapshotExport : IDisposable
 
     public SnapshotExport(CommandRun run, string path)
     {
-        CheckTarget(path);
+        CheckTarget(run, path);
         (_run, _path, _target) = (run, path, SnapshotTarget.Open(path, run.Terminal.Out));
         try
         {
@@ -34,8 +34,10 @@ internal sealed class SnapshotExport : IDisposable
 
     public ScratchFolder Scratch { get; }
 
-    public static void CheckTarget(string path)
+    public static void CheckTarget(CommandRun run, string path)
     {
+        if (run.WritesJson && SnapshotTarget.IsStandardOutput(path))
+            throw new ExitException(ExitCode.BadFeature, "standard output cannot hold both the snapshot and JSON; name a file");
         if (Directory.Exists(path))
             throw new OfflineException($"open {path}: is a directory", $"name a file, such as {Path.Combine(path, "snapshot.db")}");
     }

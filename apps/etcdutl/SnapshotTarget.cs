@@ -28,9 +28,11 @@ internal sealed class SnapshotTarget : IDisposable
     /// <summary>The file that is written first; null for a stream.</summary>
     public string? PartPath => _part?.Path;
 
+    public static bool IsStandardOutput(string path) => path is SnapshotFile.Standard or "/dev/stdout" or "/dev/fd/1";
+
     public static SnapshotTarget Open(string path, ByteWriter standardOutput)
     {
-        if (path is SnapshotFile.Standard or "/dev/stdout" or "/dev/fd/1")
+        if (IsStandardOutput(path))
             return new SnapshotTarget(path, part: null, pipe: null, standardOutput);
         string name = path;
         try

@@ -23,6 +23,9 @@ public sealed class Command<TRun>
 
     public bool IsHidden { get; init; }
 
+    /// <summary>Go's tools have neither this command nor those below it. With <c>-w json</c> such a command must report a result.</summary>
+    public bool IsOwn { get => field || Parent is { IsOwn: true }; init; }
+
     /// <summary>Of the root: every help text lists the global flags, and has nothing but the usage. Otherwise it begins with a
     /// description, and a command <c>options</c> lists them.</summary>
     public bool ListsGlobalFlags { get; init; }
@@ -73,6 +76,16 @@ public sealed class Command<TRun>
     {
         PersistentFlags.Add(flags);
         return this;
+    }
+
+    /// <summary>Calls <see cref="Run"/>. With <c>-w json</c>, an own command prints only its result on standard output.</summary>
+    public async Task ExecuteAsync(TRun run)
+    {
+        if (IsOwn && run.Format == "json")
+            run.ReserveOutputForJson();
+        await Run!(run);
+        if (run is { WritesJson: true, HasReported: false, ExitCode: ExitCode.Success })
+            throw new ExitException(ExitCode.BadFeature, $"{Path} has finished, but has no result for --write-out=json");
     }
 
     /// <summary>Every flag that may stand in this command's line.</summary>

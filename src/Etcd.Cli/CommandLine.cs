@@ -34,7 +34,7 @@ public static class CommandLine
                 throw new UsageException(complaint);
             interruption.IsHandled = command.CleansUp;
             using TRun run = begin(command, flags);
-            await command.Run(run);
+            await command.ExecuteAsync(run);
             return run.ExitCode;
         }
         catch (HelpRequestedException)

@@ -19,4 +19,8 @@ public sealed class Terminal(Stream input, ByteWriter output, ByteWriter error, 
 
     /// <summary>Whether standard input is a terminal, at which a person can answer a question.</summary>
     public Func<bool> IsInputTyped { get; init; } = static () => false;
+
+    /// <summary>The same terminal, except that what is written to <see cref="Out"/> goes to standard error.</summary>
+    internal Terminal WithoutOutput() =>
+        new(In, Error, Error, Environment) { IsConsole = IsConsole, IsErrorOnScreen = IsErrorOnScreen, IsInputTyped = IsInputTyped };
 }

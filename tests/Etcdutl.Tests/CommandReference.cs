@@ -10,12 +10,20 @@ internal static class CommandReference
         where TRun : CommandRun
     {
         Command<TRun>[] chosen = [.. paths.Select(path => path.Split(' ').Aggregate(root, ChildOf)).SelectMany(Runnable)];
+        // tests/Setup/JsonOutputTests.cs runs every command of the page with -w json.
+        Assert.Equal(Runnable(root).Where(static each => each.IsOwn).ToHashSet(), [.. chosen]);
         IEnumerable<string> index = chosen.Select(static each => $"| [`{each.Path}`](#{each.Path.Replace(' ', '-')}) | {each.Short} |\n");
         return $"# {root.Name}\n\n{introduction}\n\n| Command | What it does |\n|---|---|\n"
             + string.Concat(index.Concat(chosen.Select(Describe)));
 
         static Command<TRun> ChildOf(Command<TRun> parent, string name) => parent.Children.Single(child => child.Name == name);
     }
+
+    /// <summary>The commands without <see cref="Command{TRun}.IsOwn"/>, such as <c>alarm(disarm list)</c>.</summary>
+    public static string ListInherited<TRun>(Command<TRun> parent)
+        where TRun : CommandRun =>
+        string.Join(' ', parent.Children.Where(static each => !each.IsOwn && !each.IsHidden)
+            .Select(static each => each.Children.Count == 0 ? each.Name : $"{each.Name}({ListInherited(each)})"));
 
     private static IEnumerable<Command<TRun>> Runnable<TRun>(Command<TRun> command)
         where TRun : CommandRun =>

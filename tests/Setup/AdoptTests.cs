@@ -47,7 +47,7 @@ public sealed class AdoptTests
 
         foreach (string name in new[] { "m1", "m2" })
         {
-            await site.RunAsync($"{Adopt} {name}.conf --yes", "balancer.test");
+            await site.RunAsync($"{Adopt} {name}.conf --yes -w json", "balancer.test", "\"changed\":true", "\"managed\":true");
             await site.RestartAsync(name, Start(name));
             await site.RunAsync($"{OldClient} get k", "from-go");
         }
@@ -61,7 +61,7 @@ public sealed class AdoptTests
         await site.StopAsync("m3");
         await site.UntilAsync($"{OldClient} member replace m3", "etcd join --name m3");
         await site.UntilAsync($"{OldClient} member add m4 --learner --peer-urls https://$NET.4:2380", "added");
-        await site.RunAsync($"{OldClient} member remove $({OldClient} member list | grep unstarted | cut -d, -f1)", "keys of the CAs");
+        await site.RunAsync($"{OldClient} member remove $({OldClient} member list | grep unstarted | cut -d, -f1)", "never started");
 
         await File.WriteAllTextAsync(site.PathOf("m1.service"), $"""
             [Service]

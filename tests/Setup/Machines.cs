@@ -63,7 +63,7 @@ internal sealed class Machines : IDisposable
     public Task StartAsync(string name, string? command = null)
     {
         File.WriteAllText(PathOf($"{name}.log"), "");
-        Daemon server = _running[name] = _shell.StartDaemon(name, command ?? $"etcd --config-file {name}/etcd.yaml");
+        Daemon server = StartProgram(name, command ?? $"etcd --config-file {name}/etcd.yaml");
         return Wait.UntilAsync(
             () =>
             {
@@ -72,6 +72,8 @@ internal sealed class Machines : IDisposable
             },
             $"{name} serves");
     }
+
+    public Daemon StartProgram(string name, string command) => _running[name] = _shell.StartDaemon(name, command);
 
     public async Task StopAsync(string name)
     {

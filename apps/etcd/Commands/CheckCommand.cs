@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
@@ -36,9 +37,11 @@ internal static class CheckCommand
             ? CheckHereAsync(run, run.Arguments)
             : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
         string verdict =
-            $"Found no {(report.Warnings.Length > 0 ? "other " : "")}problem with its key, files, ports or access to the archive";
-        run.Terminal.Out.Write(report.Warnings + (report.Problems.Length > 0 ? report.Problems : verdict + ".\n"));
-        run.ExitCode = report.Problems.Length > 0 ? ExitCode.Error : ExitCode.Success;
+            $"Found no {(report.WarningLines.Length > 0 ? "other " : "")}problem with its key, files, ports or access to the archive";
+        if (!run.WritesJson)
+            run.Terminal.Out.Write(report.WarningLines + (report.IsReady ? verdict + ".\n" : report.ProblemLines));
+        run.Report(report.WriteTo);
+        run.ExitCode = report.IsReady ? ExitCode.Success : ExitCode.Error;
     }
 
     private static async Task<CheckReport> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)
@@ -62,9 +65,9 @@ internal static class CheckCommand
             await check.WaitForExitAsync(cancellationToken);
             return check.ExitCode != 0 && output.Length == 0
                 ? NotRun($"exit {check.ExitCode}")
-                : CheckReport.Parse(output, hasFailed: check.ExitCode != 0).WithProblems(FindHiddenPaths(service)).WithWarnings(doubts);
+                : CheckReport.Parse(output).WithProblems(FindHiddenPaths(service)).WithWarnings(doubts);
         }
-        catch (Exception failure) when (failure is Win32Exception or SettingsException)
+        catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {
             return NotRun(failure.Message);
         }
@@ -94,7 +97,7 @@ internal static class CheckCommand
 
     private static Process StartAs(ServerLaunch service)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!, ["check", "--", .. service.Arguments])
+        var start = new ProcessStartInfo(Environment.ProcessPath!, ["check", "--write-out=json", "--", .. service.Arguments])
         {
             UserName = FileOwner.Find(service.Unit?.User ?? "") is { } owner ? NameUnlessCurrent(owner) : service.Unit?.User ?? "",
             WorkingDirectory = Directory.Exists(service.WorkingDirectory) ? service.WorkingDirectory : "/",

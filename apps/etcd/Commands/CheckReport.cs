@@ -1,23 +1,37 @@
+using System.Text.Json;
+using Etcd.Cli;
 using Etcd.Server.Boot;
 
 namespace Etcd.App.Commands;
 
-/// <summary>What <c>etcd check</c> has found, as lines for the operator. A member starts in spite of warnings.</summary>
-internal sealed record CheckReport(string Problems = "", string Warnings = "")
+/// <summary>What <c>etcd check</c> has found. A member starts in spite of warnings.</summary>
+internal sealed record CheckReport
 {
-    private const string WarningLabel = "  warning  ";
+    public bool IsReady => Problems.Count == 0;
 
-    /// <summary>Reads the output of an <c>etcd check</c> in another process.</summary>
-    public static CheckReport Parse(string output, bool hasFailed)
+    public string ProblemLines => string.Concat(Problems.Select(static one => $"  problem  {one.Message}\n  fix      {one.Cure}\n"));
+
+    public string WarningLines => string.Concat(Warnings.Select(static one => $"  warning  {one}\n"));
+
+    private IReadOnlyList<BootException> Problems { get; init; } = [];
+
+    private IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Reads the output of an <c>etcd check -w json</c> in another process.</summary>
+    /// <exception cref="JsonException">It is not JSON.</exception>
+    public static CheckReport Parse(string output)
     {
-        ILookup<bool, string> lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .ToLookup(static line => line.StartsWith(WarningLabel, StringComparison.Ordinal), static line => line + "\n");
-        return new CheckReport(hasFailed ? string.Concat(lines[false]) : "", string.Concat(lines[true]));
+        using var json = JsonDocument.Parse(output);
+        return new CheckReport()
+            .WithWarnings(json.RootElement.GetProperty("warnings").EnumerateArray().Select(static one => one.ToString()))
+            .WithProblems(json.RootElement.GetProperty("problems").EnumerateArray()
+                .Select(static one => new BootException(one.GetProperty("message").ToString(), one.GetProperty("fix").ToString())));
     }
 
-    public CheckReport WithProblems(params IEnumerable<BootException> found) =>
-        this with { Problems = Problems + string.Concat(found.Select(static one => $"  problem  {one.Message}\n  fix      {one.Cure}\n")) };
+    public CheckReport WithProblems(params IEnumerable<BootException> found) => this with { Problems = [.. Problems, .. found] };
 
-    public CheckReport WithWarnings(IEnumerable<string> found) =>
-        this with { Warnings = Warnings + string.Concat(found.Distinct().Select(static one => $"{WarningLabel}{one}\n")) };
+    public CheckReport WithWarnings(IEnumerable<string> found) => this with { Warnings = [.. Warnings.Union(found)] };
+
+    public void WriteTo(JsonResult json) => json.Member("ready", IsReady)
+        .Objects("problems", Problems, one => json.Member("message", one.Message).Member("fix", one.Cure)).Member("warnings", Warnings);
 }

@@ -53,6 +53,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         RestoreSource source = RestoreFlags.ReadSource(run, from.Source, from.Moment, _store);
         var request = new RestoreJobRequest(source, folder.DataDirectory, NewMembers.Alone(self))
         {
+            WalDirectory = folder.WalDirectory,
             Bump = from.Bump,
             IsCopy = from.IsCopy,
             FencesOldCluster = from.Fences,

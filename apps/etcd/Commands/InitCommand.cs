@@ -35,14 +35,28 @@ internal static class InitCommand
             throw new BootException("etcd init takes only flags", "put a time with spaces in quotes; to use a token, run etcd join");
         PlanFlags.Check(plan, run);
         var from = BackupFlags.Read(run);
+        bool ifNeeded = run.Flags.IsOn(PlanFlags.IfNeeded);
+        if (ifNeeded && from is not null)
+            throw new UsageException("--if-needed cannot be used with --from: a member does not record which backup it came from");
         if (from is { IsCopy: true } && plan.Directory.Length > 0)
             AvoidUsedPorts(plan, run);
         var setup = new MemberSetup(plan, run);
-        MemberFolder folder = setup.Folder;
         using FileStream held = setup.Lock();
         MemberRecord? record = setup.ReadRecord();
-        setup.CheckNoSettings(record, "etcd init");
+        if (ifNeeded && record is { Stage: MemberStage.Preparing, Secret.Length: > 0 })
+        {
+            throw new BootException(
+                "this machine has begun to join a cluster", "repeat `etcd join`; to create another cluster instead, leave out --if-needed");
+        }
+        await (ifNeeded && record is { Stage: not MemberStage.Preparing }
+            ? setup.ConfirmUnchangedAsync(record, invitation: null)
+            : CreateAsync(plan, setup, record, from, run));
+    }
 
+    private static async Task CreateAsync(MemberPlan plan, MemberSetup setup, MemberRecord? record, BackupFlags? from, CommandRun run)
+    {
+        MemberFolder folder = setup.Folder;
+        setup.CheckNoSettings(record, "etcd init");
         // Random, so that two clusters from the same backup differ even at the same address.
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
         _ = PeerUrls.TryNormalize([folder.PeerUrl], out IReadOnlyList<string>? urls, out _);
@@ -71,7 +85,7 @@ internal static class InitCommand
         setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
         restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);
-        await setup.PrintNextStepsAsync();
+        await setup.ReportChangeAsync(self.Id);
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
     }
 

@@ -34,31 +34,48 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         var plan = new MemberPlan();
         return new Command<CommandRun>
         {
-            Use = "join --name NAME --address ADDRESS [flags] TOKEN",
+            Use = "join --name NAME --address ADDRESS [flags] (TOKEN | --token-file FILE)",
             Short = """
                 Adds this machine to a managed cluster. TOKEN comes from `etcdctl member invite NAME`. The member starts as a
                 learner, and is promoted when it has caught up. Without --dir it prepares the packaged service, in /etc/etcd.
+                With --if-needed, a machine that is already a member needs no token.
                 """,
             Run = run =>
             {
-                // The words are not shown: one may be a token.
-                string token = PastedToken.From(run.Arguments)
-                    ?? throw new BootException("etcd join takes one token", "copy the last word that `etcdctl member invite NAME` prints");
+                string? token = JoinToken.Read(run);
                 PlanFlags.Check(plan, run);
                 return new JoinCommand(plan, run).RunAsync(token);
             },
-        }.With(PlanFlags.OfJoin(plan));
+        }.With([.. PlanFlags.OfJoin(plan), JoinToken.FileFlag()]);
     }
 
-    private async Task RunAsync(string token)
+    private async Task RunAsync(string? token)
     {
-        var invitation = Invitation.Parse(token);
-        MemberPlan.CheckInvited(plan.Name, invitation);
+        Invitation? invitation = token is null ? null : Invitation.Parse(token);
+        if (invitation is not null)
+            MemberPlan.CheckInvited(plan.Name, invitation);
         if (!_setup.IsLocal)
             throw new JoinException($"{Folder.Address} is not an address of this machine", "give --address one that `ip address` lists");
         _setup.WarnOfHostName();
         using FileStream held = _setup.Lock();
-        MemberRecord? record = ReadRecordOfJoiner(invitation);
+        MemberRecord? record = _setup.ReadRecord();
+        // A machine without data uses a new token to take the place of its former member.
+        if (run.Flags.IsOn(PlanFlags.IfNeeded) && record is { Stage: not MemberStage.Preparing }
+            && (invitation is null || invitation.MemberId == record.Id || Folder.HasLog))
+        {
+            await _setup.ConfirmUnchangedAsync(record, invitation);
+            return;
+        }
+        if (token is null || invitation is null)
+            throw new JoinException("this machine is not a member yet, so it needs a token", $"get one: etcdctl member invite {plan.Name}");
+        await JoinAsync(token, invitation, record);
+    }
+
+    private async Task JoinAsync(string token, Invitation invitation, MemberRecord? record)
+    {
+        // A machine whose data is gone may join its own cluster again over its old settings.
+        if (record is null or { Stage: MemberStage.Preparing } || !Folder.HasCaOf(invitation) || !Folder.Settings.Has("name", plan.Name))
+            _setup.CheckNoSettings(record, "etcd join");
         _setup.CheckNoData();
         JoinResponse? welcome = null;
         if (record is { Stage: MemberStage.Joining } && record.Id == invitation.MemberId)
@@ -70,7 +87,8 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             ? "It stays a learner, because --standby-learners names it."
             : "It becomes a voter when it has started and caught up.";
         run.Terminal.Out.WriteLine($"Added {plan.Name} to the cluster as a learner. {future}");
-        await _setup.PrintNextStepsAsync(welcome is { WrappedKey.IsEmpty: false } ? FindWrongKey(welcome.WrappedKey) : null);
+        await _setup.ReportChangeAsync(
+            invitation.MemberId, welcome is { WrappedKey.IsEmpty: false } ? FindWrongKey(welcome.WrappedKey) : null);
     }
 
     /// <summary>The operator may have exported what was missing.</summary>
@@ -169,17 +187,5 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             }
             await Task.Delay(s_pause, _clock, cancellationToken);
         }
-    }
-
-    /// <summary>A machine whose data is gone may join its own cluster again over its old settings.</summary>
-    private MemberRecord? ReadRecordOfJoiner(Invitation invitation)
-    {
-        MemberRecord? record = _setup.ReadRecord();
-        bool isSameCluster = record is { Stage: not MemberStage.Preparing }
-            && AuthorityFolder.Read(Folder.Layout.AuthorityFolder, ManagedFiles.Real).Trusted
-                .Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
-        if (!isSameCluster || !Folder.Settings.Has("name", plan.Name))
-            _setup.CheckNoSettings(record, "etcd join");
-        return record;
     }
 }

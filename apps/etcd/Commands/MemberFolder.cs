@@ -39,6 +39,12 @@ internal sealed class MemberFolder
         : IsPackaged ? MemberFiles.PackagedDataDirectory
         : Path.Combine(Root, "data"));
 
+    /// <summary>Empty unless the settings give the write-ahead log a folder of its own.</summary>
+    public string WalDirectory => Settings.Values.GetValueOrDefault("wal-dir", "");
+
+    public bool HasLog => (WalDirectory.Length > 0 ? WalDirectory : Path.Combine(DataDirectory, "member", "wal")) is var log
+        && Directory.Exists(log) && Directory.EnumerateFiles(log, "*.wal").Any();
+
     /// <summary>The file that the member is started with.</summary>
     public SettingsFile Settings => AllSettings[0];
 
@@ -73,7 +79,11 @@ internal sealed class MemberFolder
 
     public string LogFolder => IsPackaged ? PackagedService.LogFolder : Path.Combine(Root, "log");
 
-    private OperatorEndpoints Endpoints => new(Layout.ClientFolder);
+    public OperatorEndpoints Endpoints => new(Layout.ClientFolder);
+
+    /// <summary>Whether the token is from a cluster with the CAs in this folder.</summary>
+    public bool HasCaOf(Invitation invitation) => AuthorityFolder.Read(Layout.AuthorityFolder, ManagedFiles.Real).Trusted
+        .Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
 
     /// <summary>By flag: who and where the member is, and what else the command was told.</summary>
     public Dictionary<string, string> OwnSettings()

@@ -36,13 +36,16 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
             return;
         foreach (SettingsFile file in record is null ? Folder.AllSettings : [])
         {
-            if (s_ofMember.Where(file.Values.ContainsKey).ToArray() is [_, ..] flags)
+            // An operator may prepare a wal-dir. CheckNoData looks into it.
+            if (s_ofMember.Except(["wal-dir"]).Where(file.Values.ContainsKey).ToArray() is [_, ..] flags)
             {
                 throw new JoinException(
                     $"{file.Path} sets {string.Join(", ", flags)}, and {command} does not overwrite another member's settings",
                     "if no member runs with them, remove those lines");
             }
         }
+        if (Folder.WalDirectory.Length > 0 && !Path.IsPathRooted(Folder.WalDirectory))
+            throw new JoinException($"the wal-dir in {Folder.Settings.Path} is a relative path", "write it as an absolute path");
         string[] own = [Folder.ClientFile, .. Folder.ManagedFolders];
         if (own.FirstOrDefault(HasContent) is { } found)
         {
@@ -67,11 +70,8 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
             throw new JoinException(
                 $"{Path.GetDirectoryName(data)} holds the data of a member", $"if it is no longer needed, {stop} {MoveAside(data)}");
         }
-        if (Folder.Settings.Values.GetValueOrDefault("wal-dir") is { } log && Directory.Exists(log)
-            && Directory.EnumerateFiles(log, "*.wal").Any())
-        {
+        if (Folder is { WalDirectory: [_, ..] log, HasLog: true })
             throw new JoinException($"{log}, the wal-dir of its settings, holds the log of a member", "move the files in that folder away");
-        }
     }
 
     /// <summary>Keeps a second command out of the folder until this one exits.</summary>
@@ -123,24 +123,33 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         record.Write(Folder.RecordFile, ManagedFiles.Real);
     }
 
-    /// <summary>Says "Start it" only if <c>etcd check</c> finds nothing.</summary>
+    /// <summary>Prints the result of a set-up. It says "Start it" only if <c>etcd check</c> finds nothing.</summary>
     /// <param name="known">What the command itself has found.</param>
-    public async Task PrintNextStepsAsync(BootException? known = null)
+    public async Task ReportChangeAsync(ulong memberId, BootException? known = null)
     {
         string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
         string start = Folder.IsPackaged ? "systemctl enable --now etcd" : $"etcd{flag}";
-        known ??= Folder.IsPackaged ? PackagedService.FindUnreadSettings(Folder) : null;
-        CheckReport report = await CheckCommand.CheckAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
-        string problems = (known is null ? report : report.WithProblems(known)).Problems;
-        if (report.Warnings.Length > 0)
-            run.Terminal.Out.Write($"\nBefore you start it, read these warnings about {Folder.Settings.Path}:\n{report.Warnings}");
-        run.Terminal.Out.WriteLine(problems.Length == 0 ? $"\nStart it:\n  {start}" : $"""
+        CheckReport report = await CheckAsync(known);
+        if (report.WarningLines.Length > 0)
+            run.Terminal.Out.Write($"\nBefore you start it, read these warnings about {Folder.Settings.Path}:\n{report.WarningLines}");
+        run.Terminal.Out.WriteLine(report.IsReady ? $"\nStart it:\n  {start}" : $"""
 
             It is not ready to start. Its settings and variables are in {Folder.Settings.Path}.
-            {problems}When that is corrected:
+            {report.ProblemLines}When that is corrected:
               etcd check{flag} && {start}
             """);
         run.Terminal.Out.WriteLine($"Act as root in this shell:\n  . {Quote(Folder.ClientFile)}");
+        Report(memberId, report, isChanged: true);
+    }
+
+    /// <summary>Ends a command with <c>--if-needed</c> on a machine that has been set up.</summary>
+    /// <exception cref="JoinException">The machine is not the member that was asked for, or that is unknown.</exception>
+    public async Task ConfirmUnchangedAsync(MemberRecord record, Invitation? invitation)
+    {
+        await new FinishedSetup(plan, Folder, record).VerifyAsync(invitation, run.Interrupted);
+        CheckReport report = await CheckAsync(known: null);
+        run.Terminal.Out.Write($"Unchanged: {plan.Name} is already set up in {Folder.Root}.\n{report.WarningLines}{report.ProblemLines}");
+        Report(record.Id, report, isChanged: false);
     }
 
     /// <summary>Only a warning: the name may be published later, or lead to this machine through address translation.</summary>
@@ -160,6 +169,17 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
             run.Note($"warning: {host} does not resolve on this machine: {Effect}");
         }
     }
+
+    private async Task<CheckReport> CheckAsync(BootException? known)
+    {
+        known ??= Folder.IsPackaged ? PackagedService.FindUnreadSettings(Folder) : null;
+        CheckReport report = await CheckCommand.CheckAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
+        return known is null ? report : report.WithProblems(known);
+    }
+
+    private void Report(ulong memberId, CheckReport check, bool isChanged) => run.Report(json => check.WriteTo(
+        json.Member("changed", isChanged).Member("name", plan.Name).Id("memberId", memberId).Member("clientUrl", Folder.ClientUrl)
+            .Member("peerUrl", Folder.PeerUrl).Member("settingsFile", Folder.Settings.Path).Member("etcdctlEnv", Folder.ClientFile)));
 
     /// <summary>The command that frees the folder for another member. The operator's files and settings stay, such as the encryption key
     /// and the line that names it.</summary>

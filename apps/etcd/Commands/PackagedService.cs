@@ -13,7 +13,7 @@ namespace Etcd.App.Commands;
 /// <summary>Makes packaging/etcd.service run the member of a <see cref="MemberFolder"/>.</summary>
 internal static class PackagedService
 {
-    public const string Folder = "/etc/etcd", LogFolder = "/var/log/etcd";
+    public const string Folder = "/etc/etcd", LogFolder = "/var/log/etcd", DropIn = $"{DropIns}/managed.conf";
 
     private const string Defaults = "/etc/default/etcd", DropIns = "/etc/systemd/system/etcd.service.d";
     private const string WithoutService = "to keep everything in a folder instead, add --dir DIR";
@@ -28,7 +28,7 @@ internal static class PackagedService
     public static void Check(MemberFolder folder)
     {
         if (!s_unitFolders.Any(static prefix => File.Exists($"{prefix}/systemd/system/etcd.service")))
-            throw new JoinException("etcd.service is not installed", $"install the Debian package or the tarball; {WithoutService}");
+            throw new JoinException("etcd.service is not installed", $"install the .deb, the RPM or the tarball; {WithoutService}");
         if (!Environment.IsPrivilegedProcess)
             throw new JoinException("only root can set up the etcd service", $"run the command with sudo; {WithoutService}");
         Dictionary<string, string> variables = [];
@@ -42,6 +42,7 @@ internal static class PackagedService
                 throw new JoinException(
                     $"{Defaults} sets {name}, so this machine may be running another member",
                     name == "ETCD_DATA_DIR" ? $"to keep the data there, add --data-dir {Quote(value)}"
+                        : name == "ETCD_WAL_DIR" ? $"if it is not, move that line to {folder.EnvironmentFile}"
                         : $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
             }
         }
@@ -91,15 +92,16 @@ internal static class PackagedService
         // In the form that check-data looks for.
         string paths = string.Concat(folder.ManagedFolders.Select(static path => $"ReadWritePaths=\"-{path}\"\n"));
         string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
-        AtomicFile.Write($"{DropIns}/managed.conf", Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+        AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
         string data = Path.Combine(folder.DataDirectory, "member");
+        string log = folder.WalDirectory.Length > 0 ? Quote(folder.WalDirectory) : "";
         // Even root needs to own them, because the packaged unit drops its capabilities.
         (string user, string group) = TryReadUnit()?.Unit!.User is { } name and not "etcd"
             && FileOwner.Find(name.Length > 0 ? name : "root") is { } owner ? ($"{owner.UserId}", $"{owner.GroupId}") : ("etcd", "etcd");
         Run($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
-            install -d -m 700 -o {user} -g {group} {Quote(folder.DataDirectory)} {LogFolder}
+            install -d -m 700 -o {user} -g {group} {Quote(folder.DataDirectory)} {log} {LogFolder}
             chown -hR {user}:{group} {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
             [ ! -d {folder.SharedFolder} ] || chmod -R a+rX {folder.SharedFolder}
             systemctl daemon-reload

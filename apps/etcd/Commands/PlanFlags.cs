@@ -11,6 +11,8 @@ namespace Etcd.App.Commands;
 /// <summary>The flags with which <c>etcd init</c> and <c>etcd join</c> describe the member.</summary>
 internal static class PlanFlags
 {
+    public const string IfNeeded = "if-needed";
+
     private static readonly OptionFlag<MemberPlan>[] s_common =
     [
         Text("name", "", "name of the member", static (o, v) => o.Name = v),
@@ -33,9 +35,9 @@ internal static class PlanFlags
         KeyFlag(SharedSettings.RecoveryKey, "file:PATH of an RSA public key whose private key can decrypt everything"),
     ];
 
-    public static Flag[] OfJoin(MemberPlan plan) => [.. s_common.Select(flag => flag.Create(plan))];
+    public static Flag[] OfJoin(MemberPlan plan) => [.. s_common.Select(flag => flag.Create(plan)), IfNeededFlag()];
 
-    public static Flag[] OfInit(MemberPlan plan) => [.. s_common.Concat(s_initOnly).Select(flag => flag.Create(plan))];
+    public static Flag[] OfInit(MemberPlan plan) => [.. OfJoin(plan), .. s_initOnly.Select(flag => flag.Create(plan))];
 
     /// <summary>What the server would reject at its start is rejected before anything is written.</summary>
     public static void Check(MemberPlan plan, CommandRun run)
@@ -47,6 +49,9 @@ internal static class PlanFlags
         if ((CertificateFlags.CheckLifetime(options) ?? ArchiveFlags.Check(options, [])) is { } problem)
             throw new UsageException(problem);
     }
+
+    private static Flag IfNeededFlag() =>
+        Flag.Bool(IfNeeded, value: false, "succeed without a change if this machine is already the member that the flags describe");
 
     /// <summary>The member will start in another working directory.</summary>
     private static OptionFlag<MemberPlan> KeyFlag(string flag, string usage) =>

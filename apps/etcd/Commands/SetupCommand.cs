@@ -25,14 +25,16 @@ internal static class SetupCommand
             "adopt" => AdoptCommand.Create(),
             _ => CheckCommand.Create(),
         };
-        new Command<CommandRun> { Use = "etcd", Short = "" }.Add(command);
+        new Command<CommandRun> { Use = "etcd", Short = "", IsOwn = true }
+            .Add(command.With(Flag.Text("write-out", "simple", "the output format: simple or json", 'w')));
         using var run = new CommandRun(command.AllFlags(), terminal, cancellationToken);
         try
         {
             run.Flags.Parse([.. arguments.Skip(1)]);
+            run.RequireSimpleOrJson();
             if (!OpenSslLibrary.IsPresent)
                 throw new BootException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
-            await command.Run!(run);
+            await command.ExecuteAsync(run);
         }
         catch (HelpRequestedException)
         {

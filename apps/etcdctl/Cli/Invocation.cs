@@ -32,8 +32,10 @@ internal sealed class Invocation(Command command, FlagSet flags, Terminal termin
         }
     }
 
+    public override string Format => Globals.Text("write-out");
+
     /// <summary>Prints in the format that <c>--write-out</c> asks for.</summary>
-    public Printer Printer => _printer ??= Printer.For(Globals.Text("write-out"), Globals.IsOn("hex"), Terminal);
+    public Printer Printer => _printer ??= Printer.For(Format, Globals.IsOn("hex"), Terminal);
 
     /// <summary>Makes a client from the global flags and logs in, so that wrong credentials are reported at once.</summary>
     public async Task<EtcdClient> ConnectAsync() => await ConnectAsync(ClientSettings.From(this));

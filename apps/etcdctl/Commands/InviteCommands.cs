@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Foundation;
@@ -11,6 +10,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Output;
 
 namespace Etcdctl.Commands;
 
@@ -30,6 +30,7 @@ internal static class InviteCommands
             name, and gives its holder full control of the cluster. If a member of that name is down, the join replaces it.
             """,
         Run = InviteAsync,
+        IsOwn = true,
         CheckArguments = OneName,
     }.With(TtlFlag());
 
@@ -42,6 +43,7 @@ internal static class InviteCommands
             and prints the settings to start it with. Changes nothing if the member is running or too few of the others are.
             """,
         Run = ReplaceAsync,
+        IsOwn = true,
         CheckArguments = OneName,
     }.With(
         TtlFlag(),
@@ -69,9 +71,11 @@ internal static class InviteCommands
         : await SideQuestion.AskAsync(
             async token => (await client.Auth.RoleListAsync(token)).Roles.Contains(IssuedList.RoleName), invocation.Interrupted);
 
-    public static void WarnOfKeys(Invocation invocation) => invocation.Terminal.Error.WriteLine(
-        "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them, which cuts off "
-        + "every client: etcdctl pki rotate --stolen");
+    /// <param name="hasStarted">If it has not, it has the keys only if <c>etcd join</c> added it and ran to its end.</param>
+    public static void WarnOfKeys(Invocation invocation, bool hasStarted) => invocation.Terminal.Error.WriteLine(hasStarted
+        ? "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them, which cuts off "
+            + "every client: etcdctl pki rotate --stolen"
+        : "The removed member never started. If `etcd join` was run for it, delete the ca folder that the command wrote on that machine.");
 
     private static Flag TtlFlag() => Flag.Duration(Ttl, TimeSpan.FromMinutes(15), "How long the token can be used, at most 24h");
 
@@ -80,12 +84,14 @@ internal static class InviteCommands
     private static InviteRequest RequestFor(Invocation invocation, string name)
     {
         TimeSpan ttl = invocation.Flags.Duration(Ttl);
-        if (invocation.Globals.Text("write-out") is not ("simple" or "json"))
-            throw new ExitException(ExitCode.BadFeature, "this command prints --write-out=simple or json");
+        invocation.RequireSimpleOrJson();
         return ttl.TotalMilliseconds >= 1
             ? new InviteRequest { Name = name, TtlMs = (long)ttl.TotalMilliseconds }
             : throw Invocation.BadArguments("--ttl must be positive, such as 15m");
     }
+
+    /// <summary>A request whose token nobody gets. It expires at once, so that it is not listed as an open invitation.</summary>
+    private static InviteRequest ProbeOf(InviteRequest request) => new(request) { TtlMs = 1 };
 
     private static async Task InviteAsync(Invocation invocation)
     {
@@ -142,7 +148,7 @@ internal static class InviteCommands
         await CheckAsync(invocation, client, members, old);
         (request.Name, request.RemovingId) = (old.Name.Length > 0 ? old.Name : request.Name, old.ID);
         // First: the removal may end this client's certificate.
-        InviteResponse? invitation = await AskIfManagedAsync(invocation, client, request);
+        InviteResponse? invitation = await AskIfManagedAsync(invocation, client, urls is null ? request : ProbeOf(request));
         if (invitation is not null && urls is not null)
             throw Invocation.BadArguments("--peer-urls has no use in this cluster: `etcd join --address` gives the new address");
         if (invitation is null && members.FirstOrDefault(other => other.ID != old.ID && other.IsLearner) is { } learner
@@ -154,7 +160,7 @@ internal static class InviteCommands
                     + $"{learner.ID:x}` first, or add --force if --max-learners allows more");
         }
         MemberRemoveResponse removed = await WhenSettledAsync(invocation, () => client.Cluster.RemoveAsync(old.ID, invocation.Interrupted));
-        if (invocation.Globals.Text("write-out") == "simple")
+        if (!invocation.WritesJson)
             invocation.Printer.MemberRemove(old.ID, removed);
         if (invitation is null)
         {
@@ -162,7 +168,7 @@ internal static class InviteCommands
             return;
         }
         invocation.Terminal.Out.Flush();
-        WarnOfKeys(invocation);
+        WarnOfKeys(invocation, hasStarted: old.Name.Length > 0);
         invocation.Terminal.Error.Flush();
         PrintInvitation(invocation, request, invitation, isRemoved: true);
     }
@@ -173,7 +179,7 @@ internal static class InviteCommands
         ulong? id = MemberArgument.Find(word, [.. members.Select(static member => (member.ID, member.Name))], ExitCode.Error);
         // One that has joined and never started is not listed by name, but its cluster can tell.
         if (id is null && members.Any(static member => member.Name.Length == 0)
-            && await AskIfManagedAsync(invocation, client, request) is { Replaced: { } unstarted })
+            && await AskIfManagedAsync(invocation, client, ProbeOf(request)) is { Replaced: { } unstarted })
         {
             id = unstarted.ID;
         }
@@ -236,9 +242,12 @@ internal static class InviteCommands
                 $"{name} was removed, but no learner was added: {failure.Message}; "
                     + $"add it with: etcdctl member add {ShellWord.Quote(name)} --learner --peer-urls={list}");
         }
-        invocation.Printer.MemberAdd(added);
-        if (invocation.Globals.Text("write-out") != "simple")
+        if (invocation.WritesJson)
+        {
+            new JsonPrinter(invocation.ResultOutput(), invocation.Globals.IsOn("hex")).MemberAdd(added);
             return;
+        }
+        invocation.Printer.MemberAdd(added);
         MemberCommands.PrintConfiguration(invocation, added, name, list);
         invocation.Terminal.Out.WriteLine(
             $"\nStart it with these settings and an empty data directory. When it has caught up:\n"
@@ -266,13 +275,10 @@ internal static class InviteCommands
     private static void PrintInvitation(Invocation invocation, InviteRequest request, InviteResponse response, bool isRemoved)
     {
         string name = request.Name;
-        if (invocation.Globals.Text("write-out") == "json")
+        if (invocation.WritesJson)
         {
-            var expires = DateTimeOffset.FromUnixTimeMilliseconds(response.Expires);
-            string replaced = response.Replaced is { } member ? $"{member.ID:x}" : "";
-            invocation.Terminal.Out.WriteLine(
-                $"{{\"name\":\"{JsonEncodedText.Encode(name)}\",\"expires\":\"{expires:s}Z\","
-                + $"\"replaces\":\"{replaced}\",\"token\":\"{JsonEncodedText.Encode(response.Token)}\"}}");
+            invocation.Report(json => json.Member("name", name).Member("expires", DateTimeOffset.FromUnixTimeMilliseconds(response.Expires))
+                .Member("replaces", response.Replaced is { } member ? $"{member.ID:x}" : "").Member("token", response.Token));
             return;
         }
         string flags = "--address ADDRESS";

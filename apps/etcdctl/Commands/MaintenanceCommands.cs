@@ -124,16 +124,42 @@ internal static class MaintenanceCommands
         EtcdClient client = await invocation.ConnectAsync(settings);
         ulong target = await MemberArgument.ResolveAsync(invocation, client, static problem => problem);
         // Only the leader can transfer leadership, so it must be one of the endpoints.
+        EtcdClientException? silence = null;
         foreach (string endpoint in settings.Endpoints)
         {
-            StatusResponse status = await client.Maintenance.StatusAsync(endpoint, invocation.Interrupted);
+            StatusResponse status;
+            try
+            {
+                status = await client.Maintenance.StatusAsync(endpoint, invocation.Interrupted);
+            }
+            catch (EtcdClientException failure)
+            {
+                silence ??= failure;
+                continue;
+            }
             if (status.Header.MemberId != status.Leader)
                 continue;
             EtcdClient leader = await invocation.ConnectAsync(settings with { Endpoints = [endpoint] });
-            invocation.Printer.MoveLeader(status.Leader, target, await leader.Maintenance.MoveLeaderAsync(target, invocation.Interrupted));
+            invocation.Printer.MoveLeader(status.Leader, target, await TransferAsync(invocation, leader, target));
             return;
         }
-        throw Invocation.BadArguments($"no leader endpoint given at [{string.Join(' ', settings.Endpoints)}]");
+        throw (Exception?)silence ?? Invocation.BadArguments($"no leader endpoint given at [{string.Join(' ', settings.Endpoints)}]");
+    }
+
+    /// <summary>A healthy member takes over within milliseconds, so a longer timeout does not help.</summary>
+    private static async Task<MoveLeaderResponse> TransferAsync(Invocation invocation, EtcdClient leader, ulong target)
+    {
+        try
+        {
+            return await leader.Maintenance.MoveLeaderAsync(target, invocation.Interrupted);
+        }
+        catch (EtcdClientException failure) when (failure is { Code: StatusCode.DeadlineExceeded, Fault: null })
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"{failure.Description} (code = {failure.Code}): member {target:x} did not take over; it may be down, hung or far behind. "
+                    + "Choose another member, or find the cause with `etcdctl doctor`");
+        }
     }
 
     private static async Task DowngradeAsync(Invocation invocation, string name, DowngradeAction action, bool hasVersion)

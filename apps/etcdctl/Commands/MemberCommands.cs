@@ -88,9 +88,13 @@ internal static class MemberCommands
         EtcdClient client = await invocation.ConnectAsync();
         ulong id = await MemberIdAsync(invocation, client);
         bool? hasKeys = await InviteCommands.MembersHaveCaKeysAsync(invocation, client); // The removed member may be the only endpoint.
+        bool neverStarted = hasKeys == true && await SideQuestion.AskAsync(
+            async token => (await client.Cluster.ListAsync(isSerializable: false, token)).Members
+                .Any(member => member.ID == id && member.Name.Length == 0),
+            invocation.Interrupted) == true;
         invocation.Printer.MemberRemove(id, await client.Cluster.RemoveAsync(id, invocation.Interrupted));
         if (hasKeys ?? await InviteCommands.MembersHaveCaKeysAsync(invocation, client) ?? false)
-            InviteCommands.WarnOfKeys(invocation);
+            InviteCommands.WarnOfKeys(invocation, hasStarted: !neverStarted);
     }
 
     private static async Task UpdateAsync(Invocation invocation)

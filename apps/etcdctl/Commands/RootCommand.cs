@@ -26,6 +26,7 @@ internal static class RootCommand
             TxnCommand.Create(), WatchCommand.Create(), LeaseCommands.Create(), MemberCommands.Create(), EndpointCommands.Create(),
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
-            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create(), ConsoleCommand.Create());
+            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create(), ConsoleCommand.Create(),
+            InvitationCommands.Create());
     }
 }

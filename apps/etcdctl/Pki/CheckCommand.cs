@@ -41,8 +41,8 @@ internal static class CheckCommand
         };
         var check = new PkiCheck(TimeProvider.System, (url, cert, key, ca, name, cancellation) => FindUserAsync(invocation, url, cert, key, ca, name, cancellation));
         IReadOnlyList<Finding> findings = await check.RunAsync(request, invocation.Interrupted);
-        if (PkiCommands.WritesJson(invocation))
-            invocation.Terminal.Out.Write(Finding.ToJson(findings));
+        if (invocation.WritesJson)
+            invocation.ResultOutput().Write(Finding.ToJson(findings));
         else
             invocation.Terminal.Out.Write(string.Concat(findings));
         if (findings.Any(static finding => finding.Level == FindingLevel.Error))

@@ -1,5 +1,8 @@
+using System.Formats.Tar;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Pki.Depot;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Signing;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
@@ -22,7 +25,7 @@ internal static class DepotCommands
         Depot("chain [name]", "Prints the CA certificate and the certificate of a host", Chain),
         Depot("export [name]", "Writes certificate and key as a tar archive to standard output", Export).With(
             Passphrase(), Flag.Bool("insecure", value: false, "export the key unencrypted, as etcd needs it")),
-        Depot("status", "Tells how long the certificates of a depot are good", Status),
+        Depot("status", "Shows when the certificates of a depot expire", Status),
     ];
 
     private static Command Depot(string use, string summary, Action<Invocation, CaDepot> work) => new Command
@@ -55,6 +58,7 @@ internal static class DepotCommands
         FlagSet flags = invocation.Globals;
         depot.Init(SubjectOf(flags), (int)flags.Number("key-bits"), YearsOf(flags), AskNewPassphrase(invocation));
         invocation.Terminal.Out.Write("Created ca/key\nCreated ca/crt\n");
+        ReportCreated(invocation, "ca/key", "ca/crt");
     }
 
     private static void NewCertificate(Invocation invocation, CaDepot depot)
@@ -65,6 +69,7 @@ internal static class DepotCommands
             name, SignRequest.SplitHosts(flags.Text("ip")) ?? [], SignRequest.SplitHosts(flags.Text("domain")) ?? [],
             SubjectOf(flags), (int)flags.Number("key-bits"), AskNewPassphrase(invocation));
         invocation.Terminal.Out.Write($"Created {name}/key\nCreated {name}/csr\n");
+        ReportCreated(invocation, $"{name}/key", $"{name}/csr");
     }
 
     private static void Sign(Invocation invocation, CaDepot depot)
@@ -72,12 +77,16 @@ internal static class DepotCommands
         string name = HostName(invocation);
         depot.Sign(name, YearsOf(invocation.Globals), AskPassphrase(invocation, "Enter CA key passphrase (empty for no passphrase): "));
         invocation.Terminal.Out.Write($"Created {name}/crt from {name}/csr signed by ca/key\n");
+        ReportCreated(invocation, $"{name}/crt");
     }
 
     private static void Chain(Invocation invocation, CaDepot depot)
     {
         string? name = OptionalName(invocation);
         string host = name is null ? "" : depot.ReadHost(name);
+        invocation.Report(json => json.Member("ca", depot.ReadCa()).Member("certificate", name is null ? null : host));
+        if (invocation.WritesJson)
+            return;
         invocation.Terminal.Error.Write(name is null ? "Outputting CA certificate body:\n" : "Outputting CA and Host certificate body:\n");
         invocation.Terminal.Out.Write(depot.ReadCa() + host);
     }
@@ -87,14 +96,38 @@ internal static class DepotCommands
         string? passphrase = invocation.Globals.IsOn("insecure") ? AskPassphrase(invocation, "Enter passphrase (empty for no passphrase): ") : null;
         using var archive = new MemoryStream(); // Written only when complete: half an archive on standard output would be of no use.
         depot.Export(OptionalName(invocation), archive, passphrase);
-        invocation.Terminal.Out.Write(archive.GetBuffer().AsSpan(0, (int)archive.Length));
+        if (!invocation.WritesJson)
+        {
+            invocation.Terminal.Out.Write(archive.GetBuffer().AsSpan(0, (int)archive.Length));
+            return;
+        }
+        archive.Position = 0;
+        using var tar = new TarReader(archive);
+        invocation.Report(json => json.Member("certificate", ReadNext()).Member("key", ReadNext()));
+
+        string ReadNext()
+        {
+            using var file = new StreamReader(tar.GetNextEntry(copyData: true)!.DataStream!);
+            return file.ReadToEnd();
+        }
     }
 
     private static void Status(Invocation invocation, CaDepot depot)
     {
         foreach (string line in depot.Status())
             invocation.Terminal.Out.WriteLine(line);
+        invocation.Report(json => json.Member("caExpires", EndOf(depot.ReadCa())).Objects("hosts", depot.ListHosts(), host =>
+            json.Member("name", host.Name).Member("expires", host.IsSigned ? EndOf(depot.ReadHost(host.Name)) : null)));
+
+        static DateTimeOffset? EndOf(string pem)
+        {
+            using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
+            return certificate.NotAfter;
+        }
     }
+
+    private static void ReportCreated(Invocation invocation, params string[] items) =>
+        invocation.Report(json => json.Member("changed", true).Member("created", items));
 
     private static DepotSubject SubjectOf(FlagSet flags) => new(flags.Text("organization"), flags.Text("country"));
 

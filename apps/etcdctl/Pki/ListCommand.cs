@@ -41,7 +41,7 @@ internal static class ListCommand
             }),
             .. clients.Select(one => RowOf("client", one.Role.Client, Holder.Client(one.Role.Client, one.Role.Generation))),
         ];
-        invocation.Terminal.Out.Write(PkiCommands.WritesJson(invocation) ? ToJson(rows) : string.Concat(rows.Select(ToLine)));
+        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(rows) : string.Concat(rows.Select(ToLine)));
         if (PkiCommands.Guard(new ClientFiles(invocation.Globals.Text("cert"), invocation.Globals.Text("cacert")).HasCaFromBeforeTheList))
         {
             invocation.Terminal.Error.WriteLine(
@@ -54,7 +54,7 @@ internal static class ListCommand
     }
 
     private static string ToLine(Row row) => $"{(row.Kind == "root" ? "root on" : row.Kind)} {row.Name}: " + (
-        !row.IsListed ? "no key is listed yet, so any that the CA has certified for it counts"
+        !row.IsListed ? "no key is listed yet, so members accept any certificate that the CA has issued for it"
         : row.Keys.Length == 0 ? $"no key; run: etcdctl client add {ShellWord.Quote(row.Name)}"
         : string.Join(' ', row.Keys)) + "\n";
 

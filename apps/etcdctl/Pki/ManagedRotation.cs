@@ -64,6 +64,8 @@ internal sealed class ManagedRotation(Invocation invocation)
                 if (response.Step >= LastStep)
                     await ConfirmBackupAsync(settings);
                 Tell(request, response);
+                if (response.Step >= LastStep)
+                    Report(response);
             }
             if (response is { CallerMustRenew: true, Stolen: true })
             {
@@ -78,6 +80,7 @@ internal sealed class ManagedRotation(Invocation invocation)
             }
             else if (response is { WaitingFor.Count: > 0 } && !Waits)
             {
+                Report(response);
                 throw new ExitException(ExitCode.Error, "the rotation is not complete; repeat the command to go on");
             }
             bool isBlocked = response is null or { WaitingFor.Count: > 0 } or { CallerMustRenew: true };
@@ -162,6 +165,15 @@ internal sealed class ManagedRotation(Invocation invocation)
         ],
         _ => [],
     };
+
+    private void Report(RotateResponse response) => invocation.Report(json =>
+    {
+        json.Member("complete", response.Step >= LastStep).Member("step", response.Step).Member("generation", response.Generation)
+            .Objects("waitingFor", response.WaitingFor, Write).Objects("skipped", response.Skipped, Write);
+
+        void Write(Obstacle one) =>
+            json.Member("kind", one.IsMember ? "member" : "client").Member("name", one.Name).Member("reason", one.Reason);
+    });
 
     private void Tell(RotateRequest request, RotateResponse response)
     {

@@ -12,6 +12,7 @@ internal static class PkiCommands
     {
         Use = "pki <subcommand>",
         Short = "Certificates: set up a cluster with TLS, check certificates, rotate the CA",
+        IsOwn = true,
         Long = """
             Makes, checks and replaces the certificates of a cluster.
 
@@ -46,6 +47,4 @@ internal static class PkiCommands
     /// <summary>Shows the progress of long work, and only at a terminal.</summary>
     public static PkiLog LogOf(Terminal terminal) =>
         terminal.IsConsole && !Console.IsErrorRedirected ? new PkiLog(Console.Error, PkiLogLevel.Warning, TimeProvider.System, isInteractive: true) : PkiLog.Silent;
-
-    public static bool WritesJson(Invocation invocation) => invocation.Globals.Text("write-out") == "json";
 }

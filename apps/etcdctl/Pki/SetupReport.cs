@@ -11,8 +11,8 @@ internal static class SetupReport
     public static void Print(
         Invocation invocation, IReadOnlyList<SetupAction> actions, IReadOnlyList<string> next, IReadOnlyList<string> warnings)
     {
-        if (PkiCommands.WritesJson(invocation))
-            invocation.Terminal.Out.Write(ToJson(actions, next));
+        if (invocation.WritesJson)
+            invocation.ResultOutput().Write(ToJson(actions, next));
         else
             PrintText(invocation, actions, next);
         foreach (string warning in warnings)

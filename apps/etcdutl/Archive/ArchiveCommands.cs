@@ -7,5 +7,6 @@ internal static class ArchiveCommands
     {
         Use = "archive <subcommand>",
         Short = "Reads the continuous backup that members write to --archive-url",
+        IsOwn = true,
     }.Add(ListCommand.Create(), VerifyCommand.Create(), ExportCommand.Create());
 }

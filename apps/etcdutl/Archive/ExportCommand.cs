@@ -17,10 +17,10 @@ internal static class ExportCommand
     private static async Task RunAsync(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 2, "etcdutl archive export URL FILE [--rev N | --at TIME]");
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         RecoveryTarget moment = MomentFlags.Read(invocation);
         string path = invocation.Arguments[1];
-        SnapshotExport.CheckTarget(path);
+        SnapshotExport.CheckTarget(invocation, path);
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
         RecoveryPlan plan = await archive.PlanAsync(moment);
         using var export = new SnapshotExport(invocation, path);
@@ -29,6 +29,8 @@ internal static class ExportCommand
         using (ReplayedState state = await export.Scratch.ExplainAsync(archive.ReplayAsync(plan, export.Scratch.Database)))
             (revision, hasV2Keys) = (state.Kv.CurrentRevision, state.V2.HasKeys);
         export.Finish(archive.Progress, archive.Describe(plan, revision));
+        invocation.Report(json => json.Member("changed", true).Member("path", path).Member("timeline", plan.Timeline.Name.Number)
+            .Member("revision", revision));
         if (hasV2Keys)
             archive.Progress.Warn("the keys of the v2 API are left out, because a snapshot cannot hold them; `etcdutl restore` keeps them");
     }

@@ -24,17 +24,15 @@ internal static class ListCommand
     private static async Task RunAsync(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl archive list URL");
-        string format = invocation.Flags.Text("write-out");
-        if (format is not ("simple" or "json"))
-            throw new ExitException(ExitCode.BadFeature, $"archive list has the output formats simple and json, not {format}");
+        invocation.RequireSimpleOrJson();
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
         archive.Progress.Show(static () => "listing the archive's objects");
         List<Timeline> timelines = [];
         foreach (Timeline each in archive.Timelines)
             timelines.Add(await Inventory.TakeAsync(each, invocation.Interrupted));
         archive.Progress.Hide();
-        if (format == "json")
-            invocation.Terminal.Out.Write([.. ToJson(archive.Store.Url, timelines), (byte)'\n']);
+        if (invocation.WritesJson)
+            invocation.ResultOutput().Write([.. ToJson(archive.Store.Url, timelines), (byte)'\n']);
         else
             invocation.Terminal.Out.WriteLine(string.Join('\n', timelines.SelectMany(each => Describe(each, archive.Time)).Append(NotChecked)));
         if (timelines.Exists(static each => each.Damage.Count > 0))

@@ -26,7 +26,7 @@ internal static class VerifyCommand
     private static async Task RunAsync(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl archive verify URL");
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         using ScratchFolder? scratch = invocation.Flags.IsOn("skip-replay") ? null : new ScratchFolder(invocation);
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
         HashSet<string> damage = [];
@@ -39,6 +39,15 @@ internal static class VerifyCommand
             if (found.Fix.Contains($"--{OpenArchive.AllowPlain}", StringComparison.Ordinal))
                 fix = found.Fix;
         }
+        List<string> doubts = [];
+        void NoteDoubt(string doubt)
+        {
+            doubts.Add(doubt);
+            archive.Progress.Print($"not vouched for: {doubt}");
+        }
+
+        long? replayed = null;
+        long undecrypted = 0;
         KeyException? wrongKey = null;
         async Task<ArchiveCheck> CheckAsync(Timeline timeline, Keyring keys)
         {
@@ -62,11 +71,12 @@ internal static class VerifyCommand
             archive.Progress.Print($"timeline {timeline.Name.Number}: read {Plural.Of(timeline.Bases.Count, "base")} and "
                 + $"{Plural.Of(check.Segments, "segment")}, {ByteCount.Format((ulong)check.Bytes)}, "
                 + $"and {Plural.Of(check.Proofs, "proof")}");
+            undecrypted += check.Undecrypted;
             string lacking = wrongKey is null ? "--encryption-key" : "all their keys";
             if (check.Undecrypted > 0)
                 archive.Progress.Warn($"without {lacking}, only the hashes of {check.Undecrypted} encrypted objects are checked");
             foreach (string doubt in DoubtsAbout(timeline, check, archive))
-                archive.Progress.Print($"not vouched for: {doubt}");
+                NoteDoubt(doubt);
         }
         try
         {
@@ -74,11 +84,12 @@ internal static class VerifyCommand
             if (scratch is not null)
             {
                 using ReplayedState state = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
+                replayed = state.Kv.CurrentRevision;
                 archive.Progress.Print($"replayed the newest moment: {archive.Describe(plan, state.Kv.CurrentRevision)}");
                 if (state.Auth.Current.Roles.ContainsKey(IssuedList.RoleName)
                     && (await archive.Store.ListAsync(plan.Timeline.Reader.Names.Setups, invocation.Interrupted)).Count == 0)
                 {
-                    archive.Progress.Print("not vouched for: the CAs and settings of this managed cluster are not in the archive");
+                    NoteDoubt("the CAs and settings of this managed cluster are not in the archive");
                 }
             }
         }
@@ -86,12 +97,14 @@ internal static class VerifyCommand
         {
             Note(failure);
         }
+        invocation.Report(json => json.Member("ok", damage.Count == 0 && wrongKey is null).Member("damage", damage)
+            .Member("replayedRevision", replayed).Member("undecryptedObjects", undecrypted).Member("notChecked", doubts));
         if (damage.Count > 0)
             throw new ArchiveException(ArchiveError.Damaged, $"the archive is damaged in {Plural.Of(damage.Count, "place")}", fix);
         if (wrongKey is not null)
             throw wrongKey;
         if (scratch is null)
-            archive.Progress.Print("not vouched for: that the newest moment can be restored, because of --skip-replay");
+            NoteDoubt("that the newest moment can be restored, because of --skip-replay");
         archive.Progress.Print("no damage found");
     }
 

@@ -14,6 +14,7 @@ internal static class AuditCommands
     {
         Use = "audit <subcommand>",
         Short = "Reads the audit logs that members write to --audit-log-path",
+        IsOwn = true,
     }.Add(SearchCommand.Create(), VerifyCommand.Create());
 
     /// <summary>The arguments: files, also compressed with gzip, or folders of them.</summary>

@@ -28,7 +28,7 @@ internal static class SearchCommand
     private static async Task RunAsync(Invocation invocation)
     {
         AuditFile[] files = AuditCommands.FilesOf(invocation, "etcdutl audit search FILE... [--key K] [--prefix P] [--user U] [--since T]");
-        string format = invocation.Flags.Text("write-out");
+        string format = invocation.Format;
         if (format is not ("simple" or "table" or "json"))
             throw new ExitException(ExitCode.BadFeature, $"audit search has the output formats simple, table and json, not {format}");
         var search = new AuditSearch
@@ -42,17 +42,18 @@ internal static class SearchCommand
         int limit = invocation.Flags.Unsigned("limit") is > 0 and var most ? (int)most : int.MaxValue;
         ChainVerifier verifier = search.Read(files, limit, out Func<Verification, SearchResult> finish);
         SearchResult found = finish(await evidence.ConcludeAsync(verifier, invocation.Interrupted));
-        if (format == "json")
+        ByteWriter output = invocation.ResultOutput();
+        if (invocation.WritesJson)
         {
             foreach (SearchMatch match in found.Matches)
-                invocation.Terminal.Out.Write([.. match.Line.Bytes.Span, (byte)'\n']);
+                output.Write([.. match.Line.Bytes.Span, (byte)'\n']);
         }
         else if (found.Matches.Count > 0)
         {
             string[] header = ["time (utc)", "member", "verb", "user", "address", "result", "revision", "what"];
-            invocation.Terminal.Out.Write(TextTable.Render(header, [.. found.Matches.Select(RowOf)]));
+            output.Write(TextTable.Render(header, [.. found.Matches.Select(RowOf)]));
         }
-        invocation.Terminal.Out.Flush();
+        output.Flush();
         foreach (string remark in RemarksOn(found).Concat(DoubtsAbout(found, search.Since, evidence)))
             invocation.Terminal.Error.WriteLine(AuditCommands.Printable(remark));
     }

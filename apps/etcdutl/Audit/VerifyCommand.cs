@@ -1,6 +1,7 @@
 using Etcd.Audit;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
+using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
 
@@ -21,7 +22,7 @@ internal static class VerifyCommand
     private static async Task RunAsync(Invocation invocation)
     {
         AuditFile[] files = AuditCommands.FilesOf(invocation, "etcdutl audit verify FILE... [--archive-url URL]");
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         if (!OpenSslLibrary.IsPresent)
             throw new AuditException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
         using Evidence evidence = await Evidence.OpenAsync(invocation);
@@ -42,6 +43,7 @@ internal static class VerifyCommand
         ];
         foreach (string line in lines)
             invocation.Terminal.Out.WriteLine(AuditCommands.Printable(line));
+        invocation.Report(json => Write(json, found));
         if (found.Problems.Count > 0)
         {
             throw new AuditException(
@@ -57,6 +59,16 @@ internal static class VerifyCommand
 
         static IEnumerable<string> MembersOf(IEnumerable<AuditLine> signed) => signed.Select(static line => line.Text("member"));
     }
+
+    private static void Write(JsonResult json, Verification found) => json
+        .Member("ok", found.Problems.Count == 0 && found.Chains.Count > 0).Member("complete", found.IsComplete)
+        .Member("problems", found.Problems.Select(static problem => $"{problem}"))
+        .Objects("chains", found.Chains, chain => json.Member("member", chain.First.Text("member")).Member("chain", chain.First.Chain)
+            .Member("firstSeq", chain.FirstSequence).Member("lastSeq", chain.LastSequence).Member("signedSeq", chain.LastSigned.Sequence)
+            .Member("publicKey", chain.First.PublicKey).Member("trusted", chain.IsTrusted).Member("lostLines", chain.Lost))
+        .Objects("missingChains", found.Absent, kept => json.Member("member", kept.Text("member")).Member("chain", kept.Chain))
+        .Objects("unverified", found.Unverified, each => json.Member("lines", $"{each.Lines}").Member("reason", Explain(each.Why)))
+        .Member("gaps", found.Gaps.Select(AuditCommands.DescribeGap));
 
     private static string Explain(Doubt why) => why switch
     {

@@ -14,6 +14,7 @@ internal static class DecryptCommand
     {
         Use = "decrypt (--data-dir DIR | <snapshot> <plain copy>)",
         Short = "Decrypts a stopped member's data in place, or a snapshot into a copy",
+        IsOwn = true,
         Run = RunAsync,
         CleansUp = true,
     }.With(
@@ -23,7 +24,7 @@ internal static class DecryptCommand
 
     private static Task RunAsync(Invocation invocation)
     {
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         (string data, string wal) = (invocation.Flags.Text("data-dir"), invocation.Flags.Text("wal-dir"));
         if (data.Length > 0 && invocation.Arguments.Count == 0)
             DecryptMember(invocation, data, MemberFolders.Of(data, wal));
@@ -54,6 +55,7 @@ internal static class DecryptCommand
         invocation.Terminal.Out.WriteLine(wasEncrypted
             ? $"Decrypted {data}. Start the member without --encryption-key, or it encrypts its data again."
             : $"{data} is not encrypted; nothing was changed.");
+        invocation.Report(json => json.Member("changed", wasEncrypted).Member("path", data));
     }
 
     /// <summary>Files that root has written must not lock the member out.</summary>
@@ -83,5 +85,6 @@ internal static class DecryptCommand
             throw new OfflineException($"{source} is not encrypted", "use it as it is");
         DatabaseDecryption.Run(Invocation.Files, database, invocation.Keys, invocation.Log);
         export.Finish(progress, "not encrypted");
+        invocation.Report(json => json.Member("changed", true).Member("path", copy));
     }
 }

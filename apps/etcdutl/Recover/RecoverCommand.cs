@@ -26,6 +26,7 @@ internal static class RecoverCommand
     {
         Use = "recover [DATA-DIR[:WAL-DIR] | SUMMARY]...",
         Short = "After a quorum is lost for good, makes a new cluster of the freshest surviving member",
+        IsOwn = true,
         Long = """
             Compares stopped members of one cluster, picks the one with the freshest log, says what would be lost, and asks.
             If the cluster's archive has later writes than that member, it takes the data from the archive.
@@ -53,7 +54,7 @@ internal static class RecoverCommand
 
     private static async Task RunAsync(Invocation invocation)
     {
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         long bump = RestoreFlags.ReadBump(invocation.Flags);
         int? timeline = (int?)MomentFlags.Positive(invocation.Flags, RecoveryArchive.Timeline, int.MaxValue);
         var survivors = new SurvivorSet(invocation);
@@ -64,8 +65,10 @@ internal static class RecoverCommand
         ByteWriter output = invocation.Terminal.Out;
         if (invocation.Flags.IsOn(Summary))
         {
-            foreach (Survivor survivor in survivors.Directories.Select(static each => each.Survivor).OfType<Survivor>())
-                output.WriteLine(SurvivorSummary.Write(survivor));
+            string[] summaries =
+                [.. survivors.Directories.Select(static each => each.Survivor).OfType<Survivor>().Select(SurvivorSummary.Write)];
+            Array.ForEach(summaries, output.WriteLine);
+            invocation.Report(json => json.Member("summaries", summaries));
             return;
         }
 

@@ -19,6 +19,10 @@ internal sealed record FinishedRestore(RestoreReport Report, FileOwner? Owner, I
         using RestoreJob job = new ShownProgress(progress).NewJob(request, keys);
         RestoreReport report = await job.PrepareAsync(run.Interrupted);
         FileOwner? owner = DataOwner.Choose(unit, job.OldMember, placeOwner);
-        return new FinishedRestore(report, owner, job.Complete(owner));
+        IReadOnlyList<string> asides = job.Complete(owner);
+        run.Report(json => json.Member("changed", true).Member("name", request.Members.OwnName).Id("memberId", report.MemberId)
+            .Id("clusterId", report.ClusterId).Member("revision", report.Data.Content.Revision)
+            .Member("point", report.Data.Point?.ToString()).Member("dataDir", request.DataDirectory).Member("oldData", asides));
+        return new FinishedRestore(report, owner, asides);
     }
 }

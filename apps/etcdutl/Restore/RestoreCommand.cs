@@ -19,6 +19,7 @@ internal static class RestoreCommand
     {
         Use = "restore <archive url | snapshot file> [--rev N | --at TIME]",
         Short = "Replaces a stopped member's data with a backup; run it on every member",
+        IsOwn = true,
         Run = ExplainAsync,
         CleansUp = true,
     }.With(
@@ -90,7 +91,7 @@ internal static class RestoreCommand
     private static void CheckArguments(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl restore (ARCHIVE-URL | SNAPSHOT-FILE) [--rev N | --at TIME]");
-        invocation.RequireSimpleFormat();
+        invocation.RequireSimpleOrJson();
         RestoreFlags.Check(invocation.Flags, invocation.Arguments[0]);
     }
 

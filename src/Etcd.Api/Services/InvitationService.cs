@@ -6,6 +6,7 @@ using Etcd.Grpc.Server;
 using Etcd.Pki.Errors;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
+using Google.Protobuf;
 
 namespace Etcd.Api.Services;
 
@@ -15,24 +16,40 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
 {
     public IEnumerable<Rpc> Routes =>
     [
-        new("joinpb.Invitations", "Invite", InviteAsync)
+        Route("Invite", Verbs.MemberInvite, InviteAsync),
+        Route("List", Verbs.MemberList, async call => WithHeader(await inviter!.Open.ListAsync(call.CancellationToken))),
+        Route("Withdraw", Verbs.InvitationWithdraw, async call =>
+            WithHeader(await inviter!.Open.WithdrawAsync(call.Parse(WithdrawRequest.Parser).Name, call.CancellationToken))),
+    ];
+
+    private Rpc Route(string method, Verb verb, Func<ServerCall, Task<IMessage>> respond) =>
+        new("joinpb.Invitations", method, call => ServeAsync(call, respond))
         {
             Right = rights.WithValidCertificate(rights.RootAfterCatchingUp),
             Cost = Costs.Small,
-            Verb = Verbs.MemberInvite,
-        },
-    ];
+            Verb = verb,
+        };
 
-    private async ValueTask<GrpcStatus> InviteAsync(ServerCall call)
+    private async Task<IMessage> InviteAsync(ServerCall call)
     {
-        InviteRequest request = call.Parse(InviteRequest.Parser);
+        InviteResponse response = await inviter!.InviteAsync(call.Parse(InviteRequest.Parser), call.CancellationToken);
+        response.Header = headers.Create(0);
+        return response;
+    }
+
+    private InvitationsResponse WithHeader(InvitationsResponse response)
+    {
+        response.Header = headers.Create(0);
+        return response;
+    }
+
+    private async ValueTask<GrpcStatus> ServeAsync(ServerCall call, Func<ServerCall, Task<IMessage>> respond)
+    {
         if (inviter is null)
             return Rejected("this cluster was not created by `etcd init`, so it takes no tokens", "use `etcdctl member add`");
         try
         {
-            InviteResponse response = await inviter.InviteAsync(request, call.CancellationToken);
-            response.Header = headers.Create(0);
-            call.WriteMessage(response);
+            call.WriteMessage(await respond(call));
             return GrpcStatus.Ok;
         }
         catch (JoinException rejection)

@@ -51,6 +51,8 @@ public static class Verbs
 
     public static Verb MemberInvite { get; } = Change("member.invite", new(1, FieldKind.Text, Detail.Name), Member(3));
 
+    public static Verb InvitationWithdraw { get; } = Change("invitation.withdraw", [new(1, FieldKind.Text, Detail.Name)]);
+
     /// <summary>A token is used, at the peer port.</summary>
     public static Verb MemberJoin { get; } = Change("member.join");
 

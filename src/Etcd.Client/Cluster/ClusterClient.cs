@@ -31,6 +31,14 @@ public sealed class ClusterClient
     public Task<InviteResponse> InviteAsync(InviteRequest request, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(InvitationMethods.Invite, request, Calls.Repeatable, cancellationToken);
 
+    /// <summary>Gets the invitations that are not used, withdrawn or expired.</summary>
+    public Task<InvitationsResponse> ListInvitationsAsync(CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(InvitationMethods.List, new ListInvitationsRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>Withdraws all open invitations for a name, and returns them.</summary>
+    public Task<InvitationsResponse> WithdrawInvitationsAsync(string name, CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(InvitationMethods.Withdraw, new WithdrawRequest { Name = name }, Calls.Once, cancellationToken);
+
     /// <summary>Makes a learner a voting member.</summary>
     public Task<MemberPromoteResponse> PromoteAsync(ulong memberId, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = memberId }, Calls.Once, cancellationToken);

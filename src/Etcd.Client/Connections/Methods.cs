@@ -50,6 +50,10 @@ internal static class ClusterMethods
 internal static class InvitationMethods
 {
     public static readonly GrpcMethod<InviteRequest, InviteResponse> Invite = new("/joinpb.Invitations/Invite", InviteResponse.Parser);
+    public static readonly GrpcMethod<ListInvitationsRequest, InvitationsResponse> List =
+        new("/joinpb.Invitations/List", InvitationsResponse.Parser);
+    public static readonly GrpcMethod<WithdrawRequest, InvitationsResponse> Withdraw =
+        new("/joinpb.Invitations/Withdraw", InvitationsResponse.Parser);
 }
 
 internal static class MaintenanceMethods

@@ -1,3 +1,4 @@
+using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Errors;
@@ -7,7 +8,7 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Enrollment.Access;
 
-/// <summary>Puts this member's keys on the list. While it leads, it also removes those of holders that are gone.</summary>
+/// <summary>Puts this member's keys on the list. While it leads, it removes the keys of former holders, and used invitations.</summary>
 /// <remarks>One caller at a time; any thread may read <see cref="Failure"/>.</remarks>
 public sealed class ListUpkeep(IMember member, CertificateKeeper keeper, ReplicatedList list, Gate gate)
 {
@@ -33,7 +34,9 @@ public sealed class ListUpkeep(IMember member, CertificateKeeper keeper, Replica
             // An entry comes after its holder in the log, and a holder never returns.
             IEnumerable<ListEntry> orphans =
                 list.Current.Entries.Where(entry => IssuedList.HolderOf(entry.Owner) is { } holder && gate.IsRemoved(holder));
-            await list.RemoveAsync(leads ? orphans : [], cancellationToken);
+            IEnumerable<ListEntry> used = InvitationEntry.In(list.Current)
+                .Where(entry => !entry.IsWithdrawn && entry.IsUsed(member.Cluster.Current)).Select(static entry => entry.Line);
+            await list.RemoveAsync(leads ? orphans.Concat(used) : [], cancellationToken);
             (_done, _failure) = (now, null);
         }
         catch (EtcdException failed)

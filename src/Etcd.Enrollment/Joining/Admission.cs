@@ -121,6 +121,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 throw new JoinException(
                     "no new member joins during a rotation for stolen keys", $"run etcdctl pki rotate, then {InviteAgain(request.Name)}");
             }
+            CheckNotWithdrawn(invitation);
             if (!IsRepeated(invitation, request, urls, cluster))
             {
                 CheckUnused(invitation, request, urls, cluster);
@@ -128,6 +129,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 CheckRoom(cluster, cluster.Find(invitation.ReplacedId), invitation.Name, invitation.IsRejoin);
                 await AnnounceAsync(call);
                 await AddAsync(invitation, request, urls, cluster);
+                // A withdrawal may have been committed just before the learner.
+                CheckNotWithdrawn(invitation);
             }
             JoinResponse welcome = await WelcomeAsync(invitation, request.TakesFiles);
             log.Info(
@@ -168,6 +171,12 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         return holder.Name == request.Name
             ? shown
             : throw new JoinException($"the caller's certificate is that of {holder.Name}", InviteAgain(request.Name));
+    }
+
+    private void CheckNotWithdrawn(Invitation invitation)
+    {
+        if (InvitationEntry.HasWithdrawal(_list.Current, invitation.MemberId))
+            throw new JoinException("the invitation was withdrawn", InviteAgain(invitation.Name), Outcome.Expired);
     }
 
     private bool IsRepeated(Invitation invitation, JoinRequest request, IReadOnlyList<string> urls, ClusterView cluster) =>

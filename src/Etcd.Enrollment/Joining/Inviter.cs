@@ -9,7 +9,7 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Enrollment.Joining;
 
-/// <summary>Makes tokens. An invitation changes nothing: the member that it replaces is removed when the token is used.</summary>
+/// <summary>Makes tokens. The member that an invitation replaces is removed only when the token is used.</summary>
 public sealed class Inviter(IMember member, string caDirectory, TimeProvider clock)
 {
     private const int MaxAddresses = 5;
@@ -17,6 +17,8 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromMinutes(15), s_longestTtl = TimeSpan.FromHours(24);
 
     private readonly Vacancy _vacancy = new(member);
+
+    public OpenInvitations Open { get; } = new(member, clock);
 
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
@@ -33,9 +35,11 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
             _vacancy.CheckIsDown(replaced, request.Name);
         TimeSpan ttl = request.TtlMs == 0 ? s_defaultTtl : TimeSpan.FromMilliseconds(request.TtlMs);
         DateTimeOffset expires = clock.GetUtcNow() + ttl;
+        string token = await SignAsync(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false);
+        await Open.RecordAsync(new(request.Name, Invitation.Parse(token).MemberId, expires.ToUnixTimeMilliseconds()), cancellationToken);
         return new InviteResponse
         {
-            Token = await SignAsync(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false),
+            Token = token,
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
         };

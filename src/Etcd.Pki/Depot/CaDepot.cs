@@ -170,15 +170,14 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
     {
         if (!File.Exists(CaFile))
             throw new PkiException("CA certificate hasn't existed!");
-        var lines = new List<string> { $"CA: {Life(CaFile)}" };
-        foreach (string file in Directory.GetFiles(directory, "*.host.csr").Order(StringComparer.Ordinal))
-        {
-            string name = Path.GetFileName(file)[..^".host.csr".Length];
-            string certificate = HostFile(name, "crt");
-            lines.Add(File.Exists(certificate) ? $"{name}: {Life(certificate)}" : $"{name}: Unsigned");
-        }
-        return lines;
+        IEnumerable<string> hosts =
+            ListHosts().Select(host => $"{host.Name}: {(host.IsSigned ? Life(HostFile(host.Name, "crt")) : "Unsigned")}");
+        return [$"CA: {Life(CaFile)}", .. hosts];
     }
+
+    internal IEnumerable<(string Name, bool IsSigned)> ListHosts() => Directory.GetFiles(directory, "*.host.csr")
+        .Order(StringComparer.Ordinal).Select(static file => Path.GetFileName(file)[..^".host.csr".Length])
+        .Select(name => (name, File.Exists(HostFile(name, "crt"))));
 
     private string HostFile(string name, string ending) => Path.Combine(directory, $"{name}.host.{ending}");
 

@@ -15,7 +15,7 @@ internal static class PassedMethods
         (Auth, ["AuthStatus", "Authenticate", "UserGet", "UserList", "RoleGet", "RoleList"]),
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
-        ("joinpb.Invitations", ["Invite"]),
+        ("joinpb.Invitations", ["Invite", "List", "Withdraw"]),
         ("encryptionpb.Encryption", ["Status"]),
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),

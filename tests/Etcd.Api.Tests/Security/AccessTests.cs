@@ -115,6 +115,8 @@ public sealed class AccessTests
         Election("Resign", new ResignRequest { Leader = new LeaderKey { Name = Bytes("denied"), Key = Bytes("denied/1"), Rev = 1 } }),
 
         new("/joinpb.Invitations/Invite", Needs.Root, new Empty()),
+        new("/joinpb.Invitations/List", Needs.Root, new Empty()),
+        new("/joinpb.Invitations/Withdraw", Needs.Root, new Empty()),
         new("/encryptionpb.Encryption/Status", Needs.Root, new Empty()),
         new("/encryptionpb.Encryption/Rotate", Needs.Root, new Empty()),
         new("/certificatepb.Certificates/Issue", Needs.Root, new Empty()),

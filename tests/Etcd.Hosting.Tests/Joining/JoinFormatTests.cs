@@ -1,5 +1,6 @@
 using Etcd.Enrollment.Joining;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Hosting.Tests.Joining;
 
@@ -61,6 +62,18 @@ public sealed class JoinFormatTests
         string text = Read("member.state").TrimEnd();
         for (int length = 0; length < text.Length; length++)
             Assert.Throws<PkiException>(() => MemberRecord.Parse(text[..length], "member.state"));
+    }
+
+    [Fact]
+    public void InvitationEntries_OfVersion1_AreReadAndWrittenAsTheyWere()
+    {
+        string[] lines = Read("invitations").TrimEnd().Split('\n');
+        var invited = new InvitationEntry("b", 0x3e23e8be45cb2601, 1_800_000_000_000);
+
+        InvitationEntry[] read = [.. InvitationEntry.In(IssuedList.From([.. lines, "v1/invited:1=b", "v1/member:1=a+1"]))];
+
+        Assert.Equal([invited, invited with { IsWithdrawn = true }], read);
+        Assert.Equal(lines, read.Select(static entry => entry.Line.Text));
     }
 
     private static byte[] Count(int first, int length) => [.. Enumerable.Range(first, length).Select(static value => (byte)value)];

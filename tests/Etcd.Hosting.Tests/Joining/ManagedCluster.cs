@@ -126,7 +126,7 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
     void ILogSink.Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) =>
         _log.Enqueue($"{message} {string.Join(' ', fields.ToArray().Select(static field => field.Value))}");
 
-    private Task<string> SetUpAsync(string command, string name, string folder, string[] more)
+    public Task<string> SetUpAsync(string command, string name, string folder, params string[] more)
     {
         (int client, int peer) = PortsOf(folder);
         string[] flags =

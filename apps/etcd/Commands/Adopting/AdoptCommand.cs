@@ -28,9 +28,9 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     {
         Use = "adopt [flags]",
         Short = """
-            Makes a managed member of this machine's running one: it then renews its certificates, admits members and issues for
-            clients. It keeps the CA, so clients keep their files. Run it on one member after the other. Without --yes it only
-            says what would change.
+            Turns the member that runs on this machine into a managed member, which renews its certificates, admits members and
+            issues certificates for clients. It keeps the CA, so clients keep their files. Run it on one member after the other.
+            Without --yes it only says what would change.
             """,
         Run = static run =>
         {
@@ -56,6 +56,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         if (_options.CaDir.Length > 0)
         {
             output.WriteLine($"By its settings {_options.Name} is managed. Restart it if you have not done so since.");
+            member.Report(run, isChanged: false, isManaged: true);
             return;
         }
         CheckSettings();
@@ -76,11 +77,14 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         if (!run.Flags.IsOn("yes"))
         {
             output.WriteLine("Nothing was changed. To adopt it, repeat the command with --yes.");
+            member.Report(run, isChanged: false, isManaged: false);
             return;
         }
         var endpoints = new OperatorEndpoints(layout.ClientFolder);
         WriteFolder(layout, authority, old, cluster, endpoints);
-        output.WriteLine($"\n{member.Add(settings, layout.Root)}\nAct as root in this shell:\n  . {Quote(endpoints.SettingsFile)}");
+        string next = member.Add(settings, layout.Root);
+        member.Report(run, isChanged: true, isManaged: !member.IsPod, next);
+        output.WriteLine($"\n{next}\nAct as root in this shell:\n  . {Quote(endpoints.SettingsFile)}");
         if (cluster.Others.Count > 0)
             output.WriteLine("Before you adopt the next member:\n  etcdctl member ok-to-stop NAME");
     }

@@ -60,7 +60,7 @@ internal sealed class ExistingMember
         : $"{ServiceUnit.Folders[0]}/{name}.d/adopted.conf";
 
     /// <summary>The kubelet restarts a pod as soon as its manifest changes, so that is left to the operator.</summary>
-    private bool IsPod => _file is null && _launch.Unit is null;
+    public bool IsPod => _file is null && _launch.Unit is null;
 
     public static Flag[] Flags() =>
     [
@@ -101,7 +101,7 @@ internal sealed class ExistingMember
     /// <inheritdoc cref="Add"/>
     public string Remove(string[] flags)
     {
-        if (Options.ConfigFile.Length == 0 && _launch.Arguments.Any(word => word.Contains($"-{flags[0]}", StringComparison.Ordinal)))
+        if (IsOnCommandLine(flags[0]))
             return $"Remove --{string.Join(" and --", flags)} from the command in {_launch.Origin}, and restart the member.";
         Array.ForEach(flags, flag => _file?.Set(flag, null));
         _file?.Save();
@@ -115,6 +115,16 @@ internal sealed class ExistingMember
         }
         return Restart;
     }
+
+    /// <summary>Whether the member gets this flag as an argument, which only the operator can remove.</summary>
+    public bool IsOnCommandLine(string flag) =>
+        Options.ConfigFile.Length == 0 && _launch.Arguments.Any(word => word.Contains($"-{flag}", StringComparison.Ordinal));
+
+    /// <param name="isManaged">What its settings say after the command.</param>
+    /// <param name="next">What the operator must do for the change to take effect.</param>
+    public void Report(CommandRun run, bool isChanged, bool isManaged, params string[] next) => run.Report(json => json
+        .Member("changed", isChanged).Member("name", Options.Name).Member("managed", isManaged).Member("settingsFile", SettingsPath)
+        .Member("next", next));
 
     private string Restart => _launch.Unit is { Name: var name }
         ? $"Restart it:\n  systemctl daemon-reload && systemctl restart {Path.GetFileNameWithoutExtension(name)}"

@@ -22,15 +22,23 @@ internal static class WayBack
                 ? $"By its settings {options.Name} is not adopted. Restart it if you have not done so since."
                 : $"{options.Name} is from etcd init or join, and has no earlier files. Go's etcd runs on its present ones, and does not "
                     + $"renew them. Debian's unit reads only /etc/default/etcd: append {member.SettingsPath} to that.");
+            member.Report(run, isChanged: false, isManaged: options.CaDir.Length > 0);
             return;
         }
         DateTimeOffset end = new[] { CheckSide(member, options.ClientTls, ""), CheckSide(member, options.PeerTls, "peer-") }.Min();
         output.WriteLine($"{options.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
         output.WriteLine("It accepts every certificate of its CA again, also those of removed members and clients.");
-        output.WriteLine(run.Flags.IsOn("yes")
-            ? $"{member.Remove(s_settings)}\n{options.ManagedDir} stays, with the CA's key and root's key. "
-                + "Delete the files there that the member's flags no longer refer to."
-            : "Nothing was changed. To go back, repeat the command with --yes.");
+        if (!run.Flags.IsOn("yes"))
+        {
+            output.WriteLine("Nothing was changed. To go back, repeat the command with --yes.");
+            member.Report(run, isChanged: false, isManaged: true);
+            return;
+        }
+        string next = member.Remove(s_settings);
+        output.WriteLine($"{next}\n{options.ManagedDir} stays, with the CA's key and root's key. "
+            + "After the restart, delete that folder, except for any file that the member's TLS flags still name.");
+        bool isLeftToOperator = member.IsOnCommandLine(MemberSettings.ManagedDirectory);
+        member.Report(run, isChanged: !isLeftToOperator, isManaged: isLeftToOperator, next);
     }
 
     /// <param name="managed">The files in use.</param>

@@ -9,6 +9,7 @@ internal static class ArchiveCommands
     {
         Use = "archive <subcommand>",
         Short = "Uses the continuous backup that members write to --archive-url",
+        IsOwn = true,
         Group = CommandGroup.Maintenance,
     }.Add(StatusCommand.Create(), RevertCommand.Create(), UnfenceCommand.Create());
 }

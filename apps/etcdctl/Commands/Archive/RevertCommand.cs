@@ -57,8 +57,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         // An empty prefix is what a script's unset variable gives.
         if (flags.Text("prefix").Length > 0 == flags.IsOn(AllKeys))
             throw Invocation.BadArguments($"name the keys, either with a --prefix that is not empty or with --{AllKeys}");
-        if (invocation.Globals.Text("write-out") is not "simple" and var format)
-            throw new ExitException(ExitCode.BadFeature, $"{format} not supported as output format");
+        invocation.RequireSimpleOrJson();
         long? since = MomentFlags.Positive(flags, Since, long.MaxValue);
         Regex? match = ReadMatch(flags);
         EtcdClient client = await invocation.ConnectAsync();
@@ -88,7 +87,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         using ReplayedState past = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
         long newest = (await AskAsync(since)).Revision, seen = since ?? newest;
         archive.Progress.Print($"Back to {archive.Describe(plan, past.Kv.CurrentRevision)}, from revision {seen}:");
-        var report = new RevertReport(archive.Progress, _isApplied);
+        var report = new RevertReport(archive.Progress, _isApplied, keepsKeys: invocation.WritesJson);
         try
         {
             await RevertAsync(past, seen, report);
@@ -108,6 +107,8 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             archive.Progress.Print($"With --{Regrant}, keys whose lease has ended come back, too, for that lease's time to live.");
         if (!_isApplied && report[Outcome.Reverted] > 0)
             archive.Progress.Print($"Nothing was written. To apply exactly this:\n  {CommandToApply(plan, past.Kv.CurrentRevision, seen)}");
+        invocation.Report(json => report.WriteTo(json)
+            .Member("timeline", plan.Timeline.Name.Number).Member("revision", past.Kv.CurrentRevision).Member("unchangedSince", seen));
         long left = report[Outcome.ChangedMeanwhile] + report[Outcome.TooLarge];
         return left == 0 || !_isApplied ? ExitCode.Success : throw new ArchiveException(
             ArchiveError.Rejected, $"{Plural.Of(left, "key")} could not be put back; see the lines that begin with \"skip\"",

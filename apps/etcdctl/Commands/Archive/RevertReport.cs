@@ -14,10 +14,12 @@ internal enum Outcome
 }
 
 /// <summary>Prints a line for each key, and counts them. It never prints a value: those are often secrets.</summary>
-internal sealed class RevertReport(ProgressLine output, bool isApplied)
+/// <param name="keepsKeys">Keeps the keys for <see cref="WriteTo"/> instead of printing them.</param>
+internal sealed class RevertReport(ProgressLine output, bool isApplied, bool keepsKeys)
 {
     private readonly long[] _outcomes = new long[Enum.GetValues<Outcome>().Length];
     private readonly HashSet<ByteString> _skipped = [];
+    private readonly List<(string Base64, string Action, string? Reason)> _keys = [];
     private long _created, _changed, _deleted;
 
     public long this[Outcome outcome] => _outcomes[(int)outcome];
@@ -39,22 +41,28 @@ internal sealed class RevertReport(ProgressLine output, bool isApplied)
         if (outcome != Outcome.Reverted)
             _skipped.Add(ByteString.CopyFrom(difference.Key.Span));
         _outcomes[(int)outcome]++;
-        string key = Print(difference.Key);
-        output.Print(outcome switch
+        (string action, string? reason) = outcome switch
         {
-            Outcome.ChangedMeanwhile => $"skip    {key} (it has changed meanwhile)",
-            Outcome.LeaseEnded => $"skip    {key} (its lease {difference.Past!.Lease:x} has ended)",
-            Outcome.TooLarge => $"skip    {key} (with its comparison it exceeds the cluster's --max-request-bytes)",
-            _ when difference.Past is null => Count(ref _deleted, $"delete  {key}"),
-            _ when difference.SeenRevision == 0 => Count(ref _created, $"create  {key}"),
-            _ => Count(ref _changed, $"change  {key}"),
-        });
+            Outcome.ChangedMeanwhile => ("skip", "it has changed meanwhile"),
+            Outcome.LeaseEnded => ("skip", $"its lease {difference.Past!.Lease:x} has ended"),
+            Outcome.TooLarge => ("skip", "with its comparison it exceeds the cluster's --max-request-bytes"),
+            _ when difference.Past is null => (Count(ref _deleted, "delete"), null),
+            _ when difference.SeenRevision == 0 => (Count(ref _created, "create"), null),
+            _ => (Count(ref _changed, "change"), null),
+        };
+        if (keepsKeys)
+            _keys.Add((difference.Key.ToBase64(), action, reason));
+        else
+            output.Print($"{action,-8}{Print(difference.Key)}{(reason is null ? "" : $" ({reason})")}");
     }
 
-    private static string Count(ref long counter, string line)
+    public JsonResult WriteTo(JsonResult json) => json.Member("changed", isApplied && this[Outcome.Reverted] > 0)
+        .Objects("keys", _keys, key => json.Member("key", key.Base64).Member("action", key.Action).Member("reason", key.Reason));
+
+    private static string Count(ref long counter, string action)
     {
         counter++;
-        return line;
+        return action;
     }
 
     /// <summary>In quotes if it could be taken for several lines or words, or would command the terminal.</summary>

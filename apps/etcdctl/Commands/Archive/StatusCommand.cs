@@ -28,12 +28,7 @@ internal static class StatusCommand
 
     private static async Task RunAsync(Invocation invocation)
     {
-        bool writesJson = invocation.Globals.Text("write-out") switch
-        {
-            "json" => true,
-            "simple" => false,
-            _ => throw new ExitException(ExitCode.BadFeature, "archive status prints --write-out=simple or json"),
-        };
+        invocation.RequireSimpleOrJson();
         EtcdClient client = await invocation.ConnectAsync();
         Reply[] replies = await AskAsync(invocation, client, invocation.Settings!.Endpoints);
         if (replies.Any(static reply => reply.Failure is null))
@@ -47,7 +42,7 @@ internal static class StatusCommand
         {
             Silent = [.. replies.Where(static reply => reply.Failure is not null).Select(static reply => reply.Endpoint)],
         };
-        invocation.Terminal.Out.Write(writesJson ? report.ToJson() : report.ToText(new LocalTime(invocation.Terminal)));
+        invocation.ResultOutput().Write(invocation.WritesJson ? report.ToJson() : report.ToText(new LocalTime(invocation.Terminal)));
         if (!report.IsHealthy)
             invocation.ExitCode = ExitCode.Error;
     }

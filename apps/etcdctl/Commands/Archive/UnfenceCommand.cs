@@ -29,6 +29,7 @@ internal static class UnfenceCommand
             UnfenceResponse response = await client.Maintenance.UnfenceAsync(invocation.Interrupted);
             string result = response.WasFenced ? "is no longer fenced, and takes writes" : "is not fenced";
             invocation.Terminal.Out.Write($"Cluster {response.Header.ClusterId:x} {result}\n");
+            invocation.Report(json => json.Member("changed", response.WasFenced).Id("clusterId", response.Header.ClusterId));
         }
         catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
         {

@@ -101,6 +101,10 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null);
         if (kubernetes is not null)
             invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, EndpointsOf(list)));
+        invocation.Report(json => json.Member("changed", true).Member("name", name).Member("created", existing is null)
+            .Member("expires", end).Member("endpoints", EndpointsOf(list)).Member("etcdctlEnv", folder.InstalledSettings)
+            .Member("caFile", folder.InstalledTrust).Member("certFile", folder.InstalledCertificate)
+            .Member("keyFile", folder.InstalledKey));
     }
 
     private async Task<DateTimeOffset> IssueAsync(ClientRole role, string? given)

@@ -19,6 +19,7 @@ internal static class ClientCommands
     {
         Use = "client <subcommand>",
         Short = "Adds, renews and removes the clients of a cluster that etcd init has made",
+        IsOwn = true,
         Group = CommandGroup.Authentication,
     }.Add(
         AddCommand.Create(),
@@ -72,13 +73,14 @@ internal static class ClientCommands
             throw new ExitException(ExitCode.Error, $"there is no client \"{name}\"; see: etcdctl client list");
         await new ArchiveWait(invocation, client).RunAsync("would bring the client back");
         invocation.Terminal.Out.Write($"Client {name} removed: its certificates are no longer accepted\n");
+        invocation.Report(json => json.Member("changed", true).Member("name", name));
     }
 
     private static async Task ListAsync(Invocation invocation)
     {
         var accounts = new ClientAccounts((await invocation.ConnectAsync()).Auth, invocation.Interrupted);
         IReadOnlyList<ClientAccount> clients = await accounts.ListAsync();
-        invocation.Terminal.Out.Write(PkiCommands.WritesJson(invocation)
+        invocation.ResultOutput().Write(invocation.WritesJson
             ? ToJson(clients)
             : string.Concat(clients.Select(static client => $"{client.Role.Client}: {client.Rights}\n")));
     }

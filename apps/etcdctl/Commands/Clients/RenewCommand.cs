@@ -26,8 +26,7 @@ internal static class RenewCommand
 
             A certificate that has expired cannot be renewed. Root then repeats etcdctl client add.
             """,
-        Run = static async invocation =>
-            invocation.Terminal.Out.Write($"Renewed: valid until {await RenewAsync(invocation, ClientSettings.From(invocation)):u}\n"),
+        Run = RunAsync,
         CheckArguments = static arguments =>
             arguments.Count == 0 ? null : "client renew accepts no arguments: it renews the file of --cert",
     };
@@ -54,6 +53,13 @@ internal static class RenewCommand
         DateTimeOffset end = ClientCommands.Store(files, response, own.PublicKey);
         await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
         return end;
+    }
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        DateTimeOffset end = await RenewAsync(invocation, ClientSettings.From(invocation));
+        invocation.Terminal.Out.Write($"Renewed: valid until {end:u}\n");
+        invocation.Report(json => json.Member("changed", true).Member("expires", end));
     }
 
     private static void CheckNotExpired(X509Certificate2 own, string folder)

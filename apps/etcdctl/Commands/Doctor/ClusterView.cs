@@ -22,12 +22,8 @@ internal sealed class ClusterView : IDisposable
     public ClusterView(Invocation invocation, TimeSpan wait = default, ClientSettings? settings = null)
     {
         _invocation = invocation;
-        WritesJson = settings is null && invocation.Globals.Text("write-out") switch
-        {
-            "json" => true,
-            "simple" => false,
-            _ => throw new ExitException(ExitCode.BadFeature, $"{invocation.Command.Name} prints --write-out=simple or json"),
-        };
+        if (settings is null)
+            invocation.RequireSimpleOrJson();
         Settings = settings ?? ClientSettings.From(invocation);
         Limit = Settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
         Tls = Settings.Tls.Load();
@@ -39,8 +35,6 @@ internal sealed class ClusterView : IDisposable
         };
         _survey = new ClusterSurvey(Client, Reader, Limit, TimeProvider.System);
     }
-
-    public bool WritesJson { get; }
 
     public ClientSettings Settings { get; }
 

@@ -19,6 +19,7 @@ internal static class DoctorCommand
     {
         Use = "doctor",
         Short = "Says what is wrong with the cluster, and which command fixes it",
+        IsOwn = true,
         Long = """
             Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
             quota, fragmentation, memory, alarms, certificates, leases, watchers, the archive, encryption, the audit
@@ -68,7 +69,7 @@ internal static class DoctorCommand
     private static async Task CheckMoveAsync(Invocation invocation, ClusterView cluster)
     {
         var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false, invocation.Globals.List("http-endpoints")));
-        invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
+        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
         if (report.ActionCount > 0)
             invocation.ExitCode = FailedCode;
         else if (report.Gaps.Count > 0)
@@ -81,16 +82,16 @@ internal static class DoctorCommand
         Diagnosis diagnosis = ServiceCommands.Adapt(Diagnosis.Of(facts, OwnWords(invocation)), invocation.Globals.Text("cert"));
         string? open =
             await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
-        invocation.Terminal.Out.Write(!cluster.WritesJson ? ToText(diagnosis) : ToJson(json =>
+        invocation.ResultOutput().Write(!invocation.WritesJson ? ToText(diagnosis) : ToJson(json =>
         {
             diagnosis.WritePropertiesTo(json);
             if (open is not null)
                 json.WriteString("open", open);
         }));
         // Scripts read standard output and the exit code, and an open cluster can be healthy.
-        if (open is not null && !cluster.WritesJson)
+        if (open is not null && !invocation.WritesJson)
             invocation.Terminal.Error.WriteLine(Printable($"open to all: {open}; see etcdctl doctor --security"));
-        foreach (string gap in cluster.WritesJson ? [] : diagnosis.NotChecked)
+        foreach (string gap in invocation.WritesJson ? [] : diagnosis.NotChecked)
             invocation.Terminal.Error.WriteLine(Printable($"not checked: {gap}"));
         if (!diagnosis.IsHealthy)
             invocation.ExitCode = diagnosis.Findings[0].Severity == Severity.Error ? ErrorCode : WarningCode;
@@ -100,7 +101,7 @@ internal static class DoctorCommand
     {
         SecurityFacts facts = await cluster.AskSecurityAsync();
         var report = SecurityReport.Of(facts, OwnWords(invocation), skipped);
-        invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : SecurityText.Of(report));
+        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(report.WriteTo) : SecurityText.Of(report));
         if (report.Count(Outcome.Failed) > 0)
             invocation.ExitCode = FailedCode;
         else if (report.Gaps.Count > 0)

@@ -13,6 +13,7 @@ internal static class OkToStopCommand
     {
         Use = "ok-to-stop <memberName|memberID>...",
         Short = "Says whether the cluster keeps a healthy quorum without these members",
+        IsOwn = true,
         Long = """
             Asks every member, and says whether the other voters are a quorum that is healthy and has caught up,
             and whether these members could start again: their encryption key, certificates and config file still work.
@@ -30,7 +31,7 @@ internal static class OkToStopCommand
         var survey = new StopSurvey(cluster.Client, cluster.FindMembersAsync, cluster.Limit, TimeProvider.System);
         string[] names = [.. invocation.Arguments];
         StopVerdict verdict = await survey.AskAsync(facts => [.. names.Select(name => Find(name, facts))], invocation.Interrupted);
-        invocation.Terminal.Out.Write(!cluster.WritesJson
+        invocation.ResultOutput().Write(!invocation.WritesJson
             ? Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n"
             : ToJson(json =>
             {

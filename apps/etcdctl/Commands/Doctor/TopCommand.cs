@@ -13,6 +13,7 @@ internal static class TopCommand
     {
         Use = "top",
         Short = "Shows the busiest users, addresses and key prefixes",
+        IsOwn = true,
         Long = """
             Lets every member count its calls for a few seconds, and prints the busiest users, client addresses and
             key prefixes of the cluster. Figures are per second. ERROR is by how much the figure that ranks the rows
@@ -51,8 +52,9 @@ internal static class TopCommand
                 string hint = replies.Any(static reply => reply.NeedsRoot) ? "; add --user=root" : "";
                 throw new ExitException(ExitCode.Error, $"no member was counted. {string.Join("; ", Reasons(report))}{hint}");
             }
-            invocation.Terminal.Out.Write(
-                cluster.WritesJson ? ClusterView.ToJson(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
+            invocation.ResultOutput().Write(
+                invocation.WritesJson ? ClusterView.ToJson(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
+            invocation.ResultOutput().Flush();
             foreach (string reason in Reasons(report))
                 invocation.Terminal.Error.WriteLine($"Warning: not counted: {reason}");
             if (report.Missing.Any())

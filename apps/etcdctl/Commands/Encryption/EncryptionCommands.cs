@@ -14,6 +14,7 @@ internal static class EncryptionCommands
     {
         Use = "encryption <subcommand>",
         Short = "Checks and rotates the encryption of members that run with --encryption-key",
+        IsOwn = true,
         Group = CommandGroup.Maintenance,
     }.Add(
         new Command
@@ -41,7 +42,7 @@ internal static class EncryptionCommands
 
     private static async Task StatusAsync(Invocation invocation)
     {
-        bool writesJson = WritesJson(invocation);
+        invocation.RequireSimpleOrJson();
         var cluster = new ClusterEncryption(invocation, await invocation.ConnectAsync());
         MemberEncryption[] members = await cluster.AskAllAsync();
         if (invocation.Flags.IsOn(Wait))
@@ -50,13 +51,14 @@ internal static class EncryptionCommands
                 members[i] = await cluster.WaitAsync(members[i]);
         }
         var report = new EncryptionReport(members);
-        invocation.Terminal.Out.Write(writesJson ? report.ToJson() : report.ToText(TimeProvider.System.GetUtcNow()));
+        invocation.ResultOutput().Write(invocation.WritesJson ? report.ToJson() : report.ToText(TimeProvider.System.GetUtcNow()));
         invocation.ExitCode = report.IsDone ? ExitCode.Success : ExitCode.Error;
     }
 
     private static async Task RotateAsync(Invocation invocation)
     {
-        bool writesJson = WritesJson(invocation), waits = invocation.Flags.IsOn(Wait);
+        invocation.RequireSimpleOrJson();
+        bool waits = invocation.Flags.IsOn(Wait);
         EtcdClient client = await invocation.ConnectAsync();
         var cluster = new ClusterEncryption(invocation, client);
         MemberEncryption[] members = await cluster.AskAllAsync();
@@ -78,26 +80,19 @@ internal static class EncryptionCommands
             members[i] = waits ? await cluster.WaitAsync(members[i]) : members[i];
             if (waits && members[i].State != EncryptionState.Done)
                 throw Stopped(members[i].Name, members[i].Trouble);
-            if (!writesJson)
+            if (!invocation.WritesJson)
                 invocation.Terminal.Out.Write($"{members[i].Summary}, with the new data key {members[i].Status!.DataKeyId}\n");
             invocation.Terminal.Out.Flush();
         }
         if (waits)
             await new ArchiveWait(invocation, client).RunAsync("would use only what was written with the earlier keys");
         var report = new EncryptionReport(members);
-        if (writesJson)
-            invocation.Terminal.Out.Write(report.ToJson());
+        if (invocation.WritesJson)
+            invocation.ResultOutput().Write(report.ToJson());
         else
             invocation.Terminal.Error.Write(report.WarningLines);
     }
 
     private static ExitException Stopped(string member, string reason) =>
         new(ExitCode.Error, $"the rotation stopped at {member}: {reason}; run it again when `etcdctl doctor` finds {member} healthy");
-
-    private static bool WritesJson(Invocation invocation) => invocation.Globals.Text("write-out") switch
-    {
-        "json" => true,
-        "simple" => false,
-        _ => throw new ExitException(ExitCode.BadFeature, "encryption commands print --write-out=simple or json"),
-    };
 }

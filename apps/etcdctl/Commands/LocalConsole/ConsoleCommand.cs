@@ -13,6 +13,7 @@ internal static class ConsoleCommand
     {
         Use = "console",
         Short = "Opens the console in a browser, with the credentials of this shell",
+        IsOwn = true,
         Long = """
             Serves the console of one of the endpoints on 127.0.0.1 until it is interrupted, and opens it with $BROWSER or
             the desktop's browser. The page can do what this etcdctl can. Each address that it prints admits one tab.
@@ -37,9 +38,9 @@ internal static class ConsoleCommand
         using var upstream = new Upstream(settings, await invocation.ConnectAsync(settings), terminal);
         Visit visit = await FindAsync(upstream, invocation.Interrupted);
 
-        var access = new PageAccess(listener.Port, next => Tell(terminal, $"A tab has opened. For another one:\n  {next}"));
+        var access = new PageAccess(listener.Port, next => Tell(invocation, next, $"A tab has opened. For another one:\n  {next}"));
         string user = visit.User.Length > 0 ? $", as {ClusterView.Printable(visit.User)}" : "";
-        Tell(terminal, $"""
+        Tell(invocation, access.Address, $"""
             The console of {visit.Link.Endpoint}{user}. Ctrl-C ends it.
             Paste this address into a browser; it works once:
               {access.Address}
@@ -65,9 +66,13 @@ internal static class ConsoleCommand
         }
     }
 
-    private static void Tell(Terminal terminal, string text)
+    /// <summary>The address is a secret, so with JSON it is not repeated on standard error, which scripts log.</summary>
+    private static void Tell(Invocation invocation, string address, string text)
     {
-        terminal.Out.WriteLine(text);
-        terminal.Out.Flush();
+        invocation.Report(json => json.Member("url", address));
+        if (invocation.WritesJson)
+            return;
+        invocation.Terminal.Out.WriteLine(text);
+        invocation.Terminal.Out.Flush();
     }
 }

@@ -1,0 +1,121 @@
+using Etcd.Client;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
+using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
+using Etcd.Protocol.Rpc;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.App.Commands;
+
+/// <summary>Verifies for <c>--if-needed</c> that a machine is the member that the flags describe. It writes nothing.</summary>
+internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, MemberRecord record)
+{
+    private static readonly TimeSpan s_askLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>The settings that follow from the flags. The operator is free to edit others, such as the listen URLs.</summary>
+    private static readonly string[] s_compared =
+        ["name", "initial-advertise-peer-urls", "advertise-client-urls", "other-names", "data-dir", "ca-dir"];
+
+    private string JoinAgain => $"stop it, move {Quote(Path.Combine(folder.DataDirectory, "member"))} away if it exists, "
+        + $"and run `etcd join` with a token from `etcdctl member invite {plan.Name}`";
+
+    /// <exception cref="JoinException">It is not that member, or the cluster does not confirm it.</exception>
+    public async Task VerifyAsync(Invitation? invitation, CancellationToken cancellationToken)
+    {
+        CheckFiles();
+        CheckSettings();
+        if (invitation is not null && !folder.HasCaOf(invitation))
+            throw OtherCluster();
+        CheckData();
+        // The only member of a cluster cannot have been removed, so it need not be running.
+        if (record.Peers.Count == 0 && invitation is null)
+            return;
+        MemberListResponse list = await AskClusterAsync(cancellationToken);
+        // A cluster that was restored from a backup has the same CAs as its original.
+        if (invitation is not null && invitation.ClusterId != list.Header.ClusterId)
+            throw OtherCluster();
+        Member self = list.Members.FirstOrDefault(member => member.ID == record.Id)
+            ?? throw new JoinException($"{plan.Name} ({record.Id:x}) was removed from its cluster", JoinAgain);
+        if (!self.PeerURLs.Contains(folder.PeerUrl, StringComparer.OrdinalIgnoreCase))
+        {
+            throw new JoinException(
+                $"the cluster has {plan.Name} at {string.Join(", ", self.PeerURLs)}, not at {folder.PeerUrl}",
+                $"if the member has moved, and this is not a copy: etcdctl member update {record.Id:x} --peer-urls={folder.PeerUrl}");
+        }
+    }
+
+    private void CheckFiles()
+    {
+        string[] written = [folder.Settings.Path, folder.ClientFile, .. folder.IsPackaged ? [PackagedService.DropIn] : (string[])[]];
+        if (written.FirstOrDefault(static path => !File.Exists(path)) is { } missing)
+            throw new JoinException($"this machine was set up as a member, but {missing} is missing", $"put it back; or {JoinAgain}");
+        _ = AuthorityFolder.Read(folder.Layout.AuthorityFolder, ManagedFiles.Real);
+    }
+
+    private void CheckSettings()
+    {
+        // The values are not shown, because the location of a key may contain a PIN.
+        string[] different = [.. folder.OwnSettings()
+            .Where(each => (s_compared.Contains(each.Key) || plan.Settings.ContainsKey(each.Key)) && !IsSet(each.Key, each.Value))
+            .Select(static each => each.Key)];
+        if (different.Length > 0)
+        {
+            throw new JoinException(
+                $"this machine is already a member, and the flags differ from its settings in: {string.Join(", ", different)}",
+                $"correct the flags; or, to change the member, edit {folder.Settings.Path} and restart it");
+        }
+    }
+
+    private bool IsSet(string flag, string value) => folder.Settings.Values.GetValueOrDefault(flag, "") is var present
+        && (present == value || (flag == "certificate-lifetime" && GoDuration.TryParse(present, out TimeSpan time)
+            && GoDuration.Format(time) == value));
+
+    private void CheckData()
+    {
+        if (record.Stage == MemberStage.Rejoining || (record.Stage == MemberStage.Running && !folder.HasLog))
+        {
+            throw new JoinException(
+                $"{plan.Name} has been a member, and has lost its data in {folder.DataDirectory}",
+                record.Peers.Count > 0 ? "start it, and it rejoins by itself" : "put the data back, or run `etcdutl restore`");
+        }
+    }
+
+    /// <summary>Reads the member list through a quorum, because a single member may not know of a removal yet.</summary>
+    private async Task<MemberListResponse> AskClusterAsync(CancellationToken cancellationToken)
+    {
+        string list = File.Exists(folder.Endpoints.ListFile) ? InputFile.ReadText(folder.Endpoints.ListFile) : "";
+        string[] endpoints =
+            [.. list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Union([folder.ClientUrl])];
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        List<string> failures = [];
+        await foreach (Task<MemberListResponse> call in Task.WhenEach(endpoints.Select(endpoint => AskAsync(endpoint, either.Token))))
+        {
+            try
+            {
+                MemberListResponse members = await call;
+                await either.CancelAsync();
+                return members;
+            }
+            catch (EtcdClientException failure)
+            {
+                failures.Add(failure.Message);
+            }
+        }
+        throw new JoinException(
+            $"the cluster does not confirm that {plan.Name} ({record.Id:x}) is still a member: {string.Join("; ", failures.Distinct())}",
+            $"start the members that are down, and repeat this command. If {plan.Name} was removed, {JoinAgain}");
+    }
+
+    private async Task<MemberListResponse> AskAsync(string endpoint, CancellationToken cancellationToken)
+    {
+        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = s_askLimit }
+            .UseTls(folder.Layout.ClientTrustFile, folder.Layout.Client.Certificate, folder.Layout.Client.Key));
+        return await client.Cluster.ListAsync(isSerializable: false, cancellationToken);
+    }
+
+    private JoinException OtherCluster() => new(
+        $"{plan.Name} is already a member of another cluster than the token's, or the token is from before a restore or a CA rotation",
+        "check which cluster made the token; to verify the present membership, leave the token out");
+}

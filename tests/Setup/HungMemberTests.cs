@@ -1,0 +1,24 @@
+using static Setup.Machines;
+
+namespace Setup;
+
+public sealed class HungMemberTests
+{
+    [Fact(Explicit = true)]
+    public async Task MoveLeader_ToAHungMember_BlamesThatMember()
+    {
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "");
+        foreach ((string name, int host) in new[] { ("b", 2), ("c", 3) })
+        {
+            await site.RunAsync(Join(name, host));
+            await site.StartAsync(name, $"sh -c 'echo $$ >{name}.pid; exec etcd --config-file {name}/etcd.yaml'");
+            await site.UntilAsync(As("a", "member list"), $".{host}:2379, false");
+        }
+        await site.RunAsync($"{As("a", "move-leader a")} && kill -STOP $(cat c.pid)");
+
+        // The hung member is the first endpoint in its own folder.
+        await site.FailAsync(As("c", "move-leader c --command-timeout 5s"), "did not take over");
+        await site.RunAsync(As("a", "member remove c"), "pki rotate --stolen");
+    }
+}

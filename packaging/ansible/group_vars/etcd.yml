@@ -1,0 +1,9 @@
+# What the tasks share. Your own variables belong in the inventory; docs/ansible.md lists them.
+
+# Without pipelining, Ansible writes the arguments of a task, and so a token, to a temporary file on the machine.
+ansible_pipelining: true
+
+etcd_package_copy: /var/cache/etcd-package{{ etcd_package | splitext | last }}
+etcd_member_flags: "{{ ['--if-needed', '-w', 'json', '--name', inventory_hostname, '--address', etcd_address] + etcd_flags | default([]) }}"
+etcd_ctl: sh -c '. /etc/etcd/etcdctl.env && exec etcdctl -w json "$@"' etcdctl
+etcd_retries: "{{ etcd_attempts | default(30) }}"

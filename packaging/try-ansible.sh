@@ -1,0 +1,181 @@
+#!/usr/bin/env bash
+# try-ansible.sh [PACKAGES]: runs packaging/ansible on three machines under a real systemd, while a client writes. It builds the cluster,
+# repeats the run, upgrades, and replaces the first machine. With INTERRUPT=1 it kills the playbook after every change, and repeats it.
+# It needs what try-packages.sh needs, and ansible-core. Everything runs in a network namespace of its own.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+packages=$(realpath "${1:-out/packages}") playbook=$PWD/packaging/ansible/etcd.yml release=bookworm
+work=${TMPDIR:-/tmp}/etcd-try-packages
+base=$work/$release
+net=192.0.2 writer=''
+declare -A numbers=([a]=1 [b]=2 [c]=3) containers leaders
+
+say() { printf '%s\n' "$*" >&2; }
+fail() { say "failed: $*"; tail -n 40 run.log >&2; exit 1; }
+
+source packaging/debian-machine.sh
+make_base
+if [ ! -e "$base-python/debs/python" ]; then
+  rm -rf "$base-python"; cp -a "$base" "$base-python"
+  chroot "$base-python" apt-get install -y --no-install-recommends python3 >>"$work/debootstrap.log" 2>&1
+  touch "$base-python/debs/python"
+fi
+if [ -z "${IN_OWN_NETWORK:-}" ]; then exec env -i IN_OWN_NETWORK=1 PATH="$PATH" TMPDIR="${TMPDIR:-/tmp}" INTERRUPT="${INTERRUPT:-}" \
+  LC_ALL=C.UTF-8 unshare --net packaging/try-ansible.sh "$packages"; fi
+
+on() { ./connect "$1" "$2"; }
+as_root() { on "$1" ". /etc/etcd/etcdctl.env && etcdctl --command-timeout=30s $2"; }
+on_all() { local name; for name in a b c; do on $name "$1"; done; }
+cluster_id() { as_root "$1" 'member list -w fields' | grep ClusterID; }
+processes() { on_all 'systemctl show --property=InvocationID etcd'; }
+
+has_booted() {
+  leaders[$1]=$(pgrep -P "${containers[$1]}" -x systemd) && echo "${leaders[$1]}" >"$1.pid" &&
+    on "$1" 'systemctl is-active multi-user.target'
+}
+
+# boot NAME: a fresh machine without etcd.
+boot() {
+  local link=v$RANDOM limit=$((SECONDS + 240))
+  cp -a "$base-python" "$1"
+  systemd-nspawn --quiet --directory="$1" --boot --private-network --register=no --keep-unit --machine="ansible-$$-$1" \
+    >"$1.log" 2>&1 </dev/null &
+  containers[$1]=$!
+  until has_booted "$1" >run.log 2>&1; do [ $SECONDS -lt $limit ] || fail "$1 does not boot"; sleep 0.5; done
+  ip link add $link master site up type veth peer eth0 address "02:00:00:00:00:0${numbers[$1]}" netns "${leaders[$1]}"
+  nsenter -t "${leaders[$1]}" -n sh -c "ip address add $net.${numbers[$1]}/24 dev eth0 && ip link set eth0 up"
+}
+
+destroy() {
+  kill -KILL "${leaders[$1]}"
+  wait "${containers[$1]}" || true
+  rm -rf "$1" "$1.pid"; unset "leaders[$1]"
+}
+
+finish() {
+  local name
+  if [ -n "$writer" ]; then kill "$writer" || true; fi
+  for name in "${!leaders[@]}"; do destroy "$name"; done
+}
+
+write_inventory() {
+  # This stands in for ssh, whose last two arguments are the machine and the command.
+  cat >connect <<END
+#!/bin/sh
+shift \$((\$# - 2))
+read -r pid <"$PWD/\$1.pid" || exit 255
+exec nsenter -t "\$pid" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin sh -c "\$2"
+END
+  chmod +x connect
+  sed 's/ ansible_host=[^ ]*//' "${playbook%/*}/inventory.ini" - >inventory.ini <<END
+[etcd:vars]
+ansible_ssh_executable=$PWD/connect
+ansible_ssh_transfer_method=piped
+ansible_become=false
+ansible_python_interpreter=/usr/bin/python3
+END
+}
+
+# The same programs under a higher version.
+make_packages() {
+  cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb old.deb
+  dpkg-deb --raw-extract old.deb tree
+  sed -i 's/^Version: .*/&.1/' tree/DEBIAN/control
+  dpkg-deb -Znone --build tree new.deb >/dev/null
+}
+
+# play PACKAGE ARGUMENT…: one run. If "interrupts" is set, it is killed after the first change that is not yet listed in the file "changes".
+play() {
+  local pid line task='' status=0
+  rm -f output; mkfifo output
+  setsid ansible-playbook -vvv -i inventory.ini "$playbook" -e "etcd_package=$PWD/$1" "${@:2}" >output 2>&1 </dev/null &
+  pid=$!
+  while IFS= read -r line; do
+    printf '%s\n' "$line"
+    if [[ $line == 'TASK ['* ]]; then task=${line%% \**}; fi
+    if [[ -n ${interrupts:-} && $line == 'changed: ['* ]] && ! grep -qxF "$task ${line%% =>*}" changes; then
+      echo "$task ${line%% =>*}" | tee -a changes >&2
+      kill -KILL -- -$pid || true
+    fi
+  done <output >run.log
+  wait $pid || status=$?
+  if grep -q etcd1- run.log; then fail "the playbook has printed a token"; fi
+  return $status
+}
+
+# converge TITLE PACKAGE ARGUMENT…: repeats the playbook until a run is not killed.
+converge() {
+  local interrupts=$INTERRUPT killed=137 kills=0 began=$SECONDS name
+  : >changes
+  until play "${@:2}"; do [ $? -eq $killed ] || fail "$1"; kills=$((kills + 1)); done
+  [ "$(as_root a 'member list' | cut -d, -f2,3,6 | sort | xargs)" = 'started, a, false started, b, false started, c, false' ] ||
+    fail "$1: the cluster does not have exactly three voters"
+  for name in a b c; do [ "$(cluster_id $name)" = "${cluster:=$(cluster_id a)}" ] || fail "$1: $name is in another cluster"; done
+  [ -z "$(as_root a 'invitation list')" ] || fail "$1: an invitation is still open"
+  # Ansible logs the arguments of its commands in the journal.
+  if on_all 'journalctl --all; grep -rs etcd1- /root /tmp /var/log/etcd /etc/etcd; true' | grep etcd1-; then fail "$1: a token leaked"; fi
+  echo "$1: $((SECONDS - began)) s, $kills interruptions"
+}
+
+# refuses TEXT PACKAGE ARGUMENT…: the run fails with that text, and leaves the empty machine a alone.
+refuses() {
+  if play "${@:2}" || ! grep -qF -e "$1" run.log || [ -e a/etc/etcd ]; then fail "the playbook did not stop with: $1"; fi
+}
+
+# Like any client with several endpoints, it tries the next one when a member is down.
+write_forever() {
+  local count=0 number
+  while sleep 0.5; do
+    count=$((count + 1))
+    for number in 1 2 3; do
+      if curl -sf --connect-timeout 2 --max-time 15 --cacert app/ca.pem --cert app/client.pem --key app/client-key.pem -o /dev/null \
+        -d "{\"key\": \"$(printf /app/%d $count | base64)\"}" "https://$net.$number:2379/v3/kv/put"; then
+        echo /app/$count >>acknowledged
+        continue 2
+      fi
+    done
+    echo /app/$count >>rejected
+  done
+}
+
+rm -rf "$work/ansible"; mkdir "$work/ansible"; cd "$work/ansible"
+export HOME=$PWD
+trap finish EXIT
+ip link set lo up
+ip link add site address 02:00:00:00:00:64 up type bridge
+ip address add $net.100/24 dev site
+write_inventory
+make_packages
+for name in a b c; do boot $name; done
+
+refuses 'No machine is a member' old.deb
+converge built old.deb -e etcd_new_cluster=true
+as_root a 'client add app --prefix /app/ --out /root/app' >/dev/null
+cp -r a/root/app .
+write_forever & writer=$!
+
+before=$(processes)
+INTERRUPT='' converge repeated old.deb -e etcd_new_cluster=true
+if [ "$(grep -c ' changed=0 ' run.log)" != 3 ] || [ "$(processes)" != "$before" ]; then fail "the second run has changed something"; fi
+
+# This is what an upgrade leaves if dpkg is killed half-way.
+if [ -n "$INTERRUPT" ]; then cp new.deb b/debs/; on b 'dpkg --unpack /debs/new.deb' >/dev/null; fi
+converge upgraded new.deb
+[ "$(on_all 'dpkg-query --show etcd' | cut -f2 | uniq)" = "$(dpkg-deb --field new.deb Version)" ] || fail "a machine has the old version"
+if processes | grep -xF "$before"; then fail "a member was not restarted"; fi
+[ ! -e rejected ] || fail "writes failed during the upgrade: $(xargs <rejected)"
+
+destroy a
+boot a
+refuses 'without --limit' new.deb -e etcd_new_cluster=true --limit a
+mkdir unreachable; mv b.pid c.pid unreachable
+refuses UNREACHABLE new.deb -e etcd_new_cluster=true
+mv unreachable/* .
+converge replaced new.deb -e etcd_new_cluster=true
+
+kill $writer; writer=''
+as_root a 'get --prefix /app/ --keys-only' >stored
+if [ ! -s acknowledged ] || grep -vxFf stored acknowledged; then fail "acknowledged writes are missing"; fi
+touch rejected
+echo "$(wc -l <acknowledged) writes acknowledged, $(wc -l <rejected) failed, none lost"

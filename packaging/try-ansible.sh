@@ -95,11 +95,11 @@ play() {
     printf '%s\n' "$line"
     if [[ $line == 'TASK ['* ]]; then task=${line%% \**}; fi
     if [[ -n ${interrupts:-} && $line == 'changed: ['* ]] && ! grep -qxF "$task ${line%% =>*}" changes; then
-      echo "$task ${line%% =>*}" | tee -a changes >&2
+      echo "$task ${line%% =>*}" >>changes
       kill -KILL -- -$pid || true
     fi
-  done <output >run.log
-  wait $pid || status=$?
+  done <output >run.log 2>&1
+  wait $pid 2>>run.log || status=$?
   if grep -q etcd1- run.log; then fail "the playbook has printed a token"; fi
   return $status
 }
@@ -118,9 +118,9 @@ converge() {
   echo "$1: $((SECONDS - began)) s, $kills interruptions"
 }
 
-# refuses TEXT PACKAGE ARGUMENT…: the run fails with that text, and leaves the empty machine a alone.
+# refuses TEXT PACKAGE ARGUMENT…: the run fails with that text, and changes nothing.
 refuses() {
-  if play "${@:2}" || ! grep -qF -e "$1" run.log || [ -e a/etc/etcd ]; then fail "the playbook did not stop with: $1"; fi
+  if play "${@:2}" || ! grep -qF -e "$1" run.log || grep -q '^changed:' run.log; then fail "the playbook did not stop with: $1"; fi
 }
 
 # Like any client with several endpoints, it tries the next one when a member is down.
@@ -172,6 +172,19 @@ refuses 'without --limit' new.deb -e etcd_new_cluster=true --limit a
 mkdir unreachable; mv b.pid c.pid unreachable
 refuses UNREACHABLE new.deb -e etcd_new_cluster=true
 mv unreachable/* .
+on a "mkdir /etc/etcd && echo ETCD_INITIAL_CLUSTER=x=http://$net.1:2380 >/etc/etcd/etcd.conf"
+refuses 'neither etcd init nor etcd join' new.deb
+
+# Somebody creates another cluster there by hand, with a folder for its log that only root may write.
+cp new.deb a/var/cache/etcd-package.deb
+on a "rm /etc/etcd/etcd.conf && dpkg -i /var/cache/etcd-package.deb && mkdir /srv/wal && echo ETCD_WAL_DIR=/srv/wal >/etc/etcd/etcd.conf &&
+  etcd init --name a --address $net.1" >run.log 2>&1 || fail "etcd init"
+refuses 'other machines are already members' new.deb
+on a 'systemctl start etcd && ls /srv/wal/*.wal' >run.log 2>&1 || fail "the log is not in the prepared folder"
+refuses 'members of different clusters' new.deb
+
+destroy a
+boot a
 converge replaced new.deb -e etcd_new_cluster=true
 
 kill $writer; writer=''

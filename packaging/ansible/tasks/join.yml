@@ -23,6 +23,9 @@
     stdin: "{{ (etcd_invitation.stdout | from_json).token }}"
   register: etcd_setup
   changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed
+  until: etcd_setup.rc == 0
+  retries: 3
+  delay: 3
   ignore_errors: true
   no_log: true
 

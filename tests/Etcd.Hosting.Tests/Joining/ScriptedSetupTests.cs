@@ -2,7 +2,7 @@ using System.Text;
 using Etcd.Client;
 using Etcd.Enrollment.Joining;
 using Etcd.Pki.Managed;
-using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Auth;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
 

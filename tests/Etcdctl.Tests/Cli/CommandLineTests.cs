@@ -126,7 +126,7 @@ public class CommandLineTests
 
     [Theory]
     [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\nconsole\ndefrag\ndel\ndoctor\ndowngrade\nelect\n"
-        + "encryption\nendpoint\nget\nhelp\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
+        + "encryption\nendpoint\nget\nhelp\ninvitation\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
         + "top\ntxn\nuser\nversion\nwatch\n")]
     [InlineData("user|gr", "grant-role\n")]
     [InlineData("get|--min", "--min-create-rev\n--min-mod-rev\n")]

@@ -36,8 +36,9 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
             return;
         foreach (SettingsFile file in record is null ? Folder.AllSettings : [])
         {
-            // An operator may prepare a wal-dir. CheckNoData looks into it.
-            if (s_ofMember.Except(["wal-dir"]).Where(file.Values.ContainsKey).ToArray() is [_, ..] flags)
+            // An operator may prepare a wal-dir. CheckNoData looks into it. The RPM's file spells out the default name.
+            string[] harmless = file.Has("name", "default") ? ["wal-dir", "name"] : ["wal-dir"];
+            if (s_ofMember.Except(harmless).Where(file.Values.ContainsKey).ToArray() is [_, ..] flags)
             {
                 throw new JoinException(
                     $"{file.Path} sets {string.Join(", ", flags)}, and {command} does not overwrite another member's settings",

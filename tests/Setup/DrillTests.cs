@@ -9,10 +9,11 @@ public sealed class DrillTests
     public async Task Copies_WhileProductionIsDown_LeaveItsArchiveAlone()
     {
         using var site = new Machines();
-        await site.InitAsync("a", 1, "--archive-url $URL $KEY");
+        await site.InitAsync("a", 1, "--archive-url $URL $KEY --cluster-name production");
         await site.UntilAsync(As("a", "archive status"), "healthy");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY --copy --archive-url $URL", "must not write");
         await site.InitAsync("drill", 2, "--from $URL $KEY --copy", "Made a copy", "not backed up");
+        Assert.Matches("cluster-name: .?copy of production", site.Read("drill/etcd.yaml"));
         Assert.NotEqual(site.Read("a/ca/ca.pem"), site.Read("drill/ca/ca.pem"));
         await site.RunAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY", "not ready to start", "--from");
         await site.RunAsync("etcdutl restore $URL --config-file old/etcd.yaml");

@@ -85,6 +85,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         ClusterSettings shared = SettingsIn(report.Setup, _keys!);
         if (report.Data.V2.HasKeys)
             shared.Flags.TryAdd("enable-v2", "");
+        if (from.IsCopy)
+            shared.Flags[SharedSettings.ClusterName] = $"copy of {shared.Flags.GetValueOrDefault(SharedSettings.ClusterName, "a backup")}";
         return (_cas!.Authority, shared);
     }
 

@@ -30,6 +30,8 @@ internal static class PlanFlags
 
     private static readonly OptionFlag<MemberPlan>[] s_initOnly =
     [
+        Text(SharedSettings.ClusterName, "", "name that the console shows for the cluster, such as production",
+            static (o, v) => o.Settings[SharedSettings.ClusterName] = v),
         Text(SharedSettings.ArchiveUrl, "", "back up every write to a bucket (s3://, azblob://, gs://) or file:///SHARED/FOLDER",
             static (o, v) => o.Settings[SharedSettings.ArchiveUrl] = v),
         KeyFlag(SharedSettings.RecoveryKey, "file:PATH of an RSA public key whose private key can decrypt everything"),

@@ -25,6 +25,7 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
         return request.Url!.AbsolutePath switch
         {
             "/console/data/security" => await CheckSecurityAsync(),
+            "/console/data/clients" => await ListCertificatesAsync(),
             "/console/data/top" => await CountAsync(request.QueryString),
             _ => null,
         };
@@ -34,6 +35,16 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
     {
         using var cluster = new ClusterView(invocation, settings: settings);
         return ClusterView.ToJson(SecurityReport.Of(await cluster.AskSecurityAsync(), ["etcdctl"], skipped: []).WriteTo);
+    }
+
+    private async Task<string> ListCertificatesAsync()
+    {
+        using var cluster = new ClusterView(invocation, settings: settings);
+        ClientCertificateReport report = await ClientCertificateReport.AskAsync(
+            await cluster.FindMembersAsync(),
+            (member, token) => cluster.Client.Maintenance.MetricsAsync(member.Endpoint, new(), token),
+            invocation.Interrupted);
+        return ClusterView.ToJson(report.WriteTo);
     }
 
     private async Task<string> CountAsync(NameValueCollection query)

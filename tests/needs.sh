@@ -19,6 +19,7 @@ ensure_peer() {
     openssl-3.5) ensure_from_trixie "$1" openssl libssl3t64 libc6 zlib1g libzstd1 libsqlite3-0 ;;
     trixie-consumers) ensure_from_trixie "$1" patroni python3-etcd3gw vip-manager2 ;;
     coredns) ensure_from_conda "$1" 1.8.4 coredns ;;
+    helm-3) ensure_from_conda "$1" 3.19.0 helm kubernetes-helm ;;
     kubernetes-client) ensure_from_conda "$1" 1.34.3 kubectl ;;
     kubernetes-helm) ensure_from_conda "$1" 4.2.0 helm ;;
     kubernetes-server) ensure_from_conda "$1" 1.34.3 kube-apiserver ;;
@@ -26,6 +27,7 @@ ensure_peer() {
     seaweedfs) ensure_from_conda "$1" 4.18 weed ;;
     traefik) ensure_from_conda "$1" 3.7.1 traefik ;;
     vault) ensure_from_conda "$1" 2.0.1 vault ;;
+    azurite) ensure_from_npm "$1" 3.35.0 ;;
     npm-etcd3) ensure_node_client ;;
     *) fail "tests/needs.txt names @$1, which tests/needs.sh cannot install" ;;
   esac
@@ -38,7 +40,7 @@ ensure_from_trixie() {
   packaging/fetch-debian.sh trixie ".peers/$1" "${@:2}" || say "${*:2} could not be fetched; tests with them will say so"
 }
 
-# ensure_from_conda PACKAGE VERSION PROGRAM: a program that Debian lacks, from conda-forge into .peers/PACKAGE.
+# ensure_from_conda NAME VERSION PROGRAM [PACKAGE]: a program that Debian lacks, from conda-forge into .peers/NAME.
 ensure_from_conda() {
   local folder=$PWD/.peers/$1
   if [ -x "$folder/bin/$3" ]; then return; fi
@@ -48,7 +50,18 @@ ensure_from_conda() {
   fi
   say "installing $1 $2 from conda-forge into .peers/$1"
   rm -rf "$folder"
-  micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$1=$2" >&2 ||
+  micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "${4:-$1}=$2" >&2 ||
+    say "$1 could not be installed; tests with it will say so"
+}
+
+# ensure_from_npm PACKAGE VERSION: into .peers/PACKAGE.
+ensure_from_npm() {
+  # npm writes that file when it has installed everything.
+  if [ -e ".peers/$1/node_modules/.package-lock.json" ] || [ -n "${ETCD_NO_INSTALL:-}" ]; then return; fi
+  ensure_packages npm:npm
+  say "installing $1 $2 from npm into .peers/$1"
+  mkdir -p ".peers/$1"
+  npm install --prefix ".peers/$1" --ignore-scripts --no-audit --no-fund --silent "$1@$2" ||
     say "$1 could not be installed; tests with it will say so"
 }
 

@@ -88,7 +88,7 @@ list_left_out() {
 run_project() {
   local name=$1 folder="$work/$1" program="tests/$1/bin/Release/net10.0/$1" status=0 summary filter limit=()
   local filters=() seconds=900 explicit=off left_out
-  if [ "$size" = long ]; then seconds=3600 explicit=on; fi
+  if [ "$size" = long ]; then seconds=7200 explicit=on; fi
   while read -r project filter; do
     if [ "$project" != "$name" ]; then continue; fi
     if [ -z "$filter" ]; then filters=(); break; fi

@@ -7,7 +7,7 @@ mkdir -p "$1"
 into=$(cd "$1" && pwd)
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-find CHANGELOG.md SECURITY.md docs apps/*/README.md benchmarks/RESULTS.md packaging/{etcd.conf,etcd.yaml,kubernetes} \
+find CHANGELOG.md SECURITY.md docs apps/*/README.md benchmarks/RESULTS.md packaging/{etcd.conf,etcd.yaml,ansible,kubernetes} \
   packaging/chart/files/reserved-flags.yaml \
   packaging/monitoring/{alerts.yml,grafana.json} -type f -exec cp --parents --no-preserve=mode -t "$into" {} +
 

@@ -57,7 +57,7 @@ make_tree() {
   install -m 0644 "$packaging/etcd.service" "$stage/lib/systemd/system/"
   install -m 0644 "$packaging"/etcd.{conf,yaml} "$stage/share/doc/etcd/examples/"
   install -D -m 0644 -t "$stage/share/etcd/monitoring" "$packaging"/monitoring/{alerts.yml,grafana.json}
-  install -m 0644 "$root/docs/flags.md" "$packaging/debian/copyright" "$stage/share/doc/etcd/"
+  install -m 0644 "$root/docs/reference/flags.md" "$packaging/debian/copyright" "$stage/share/doc/etcd/"
   "$packaging/manual.sh" "$stage/share/doc/etcd"
   # Of .NET's runtime, which the programs contain.
   notices=$(find "${NUGET_PACKAGES:-$HOME/.nuget/packages}" -maxdepth 3 -path '*ilcompiler/*' -name THIRD-PARTY-NOTICES.TXT | sort -V | tail -n 1)

@@ -1,4 +1,4 @@
-# Builds, grows, upgrades and repairs a cluster on the machines of the group "etcd" (docs/ansible.md):
+# Builds, grows, upgrades and repairs a cluster on the machines of the group "etcd" (docs/deploy/ansible.md):
 #   ansible-playbook -i inventory.ini etcd.yml -e etcd_package=/path/to/etcd.deb [-e etcd_new_cluster=true]
 # Every step looks at the machine first, so a run that was interrupted can be repeated.
 

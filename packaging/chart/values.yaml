@@ -1,4 +1,4 @@
-# docs/kubernetes.md and docs/kubernetes-clients.md explain these.
+# docs/deploy/kubernetes.md and docs/deploy/kubernetes-clients.md explain these.
 
 # An odd number. 0 stops the cluster and keeps its members.
 replicas: 3
@@ -82,7 +82,7 @@ storage:
   # By default the cluster's.
   className: null
 
-# A member plans its memory from the limit (docs/sizing.md).
+# A member plans its memory from the limit (docs/deploy/sizing.md).
 resources:
   requests: {cpu: 100m, memory: 512Mi}
   limits: {memory: 512Mi}
@@ -106,7 +106,7 @@ monitoring:
   rules: false
   labels: {}
 
-# Further flags of the server (docs/flags.md), by name and with their values as text. null removes one.
+# Further flags of the server (docs/reference/flags.md), by name and with their values as text. null removes one.
 # The chart rejects values with which its TLS, authentication, ports, volumes or membership cannot work.
 flags:
   auto-compaction-retention: 1h

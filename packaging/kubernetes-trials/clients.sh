@@ -7,7 +7,7 @@ in_shop() { kubectl --namespace shop "$@"; }
 start_writer() {
   local example
   import_programs client /usr/bin/bash /usr/bin/sleep /usr/bin/etcdctl
-  example=$(sed -n "/^containers:/,/^\`/{/^\`/d; s/etcd-client-shop/$1/; s/^/  /p}" "${docs:?}/kubernetes.md")
+  example=$(sed -n "/^containers:/,/^\`/{/^\`/d; s/etcd-client-shop/$1/; s/^/  /p}" "${docs:?}/deploy/kubernetes.md")
   cat >writer.sh <<'END'
 for ((count = 1; ; count++)); do
   flags=${*:count % $# + 1:1}

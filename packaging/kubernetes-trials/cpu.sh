@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The trial of docs/slow-members.md for pods with a tight CPU limit.
+# The trial of docs/operate/slow-members.md for pods with a tight CPU limit.
 
 # metric_of POD NAME
 metric_of() { kubectl get --raw "/api/v1/namespaces/etcd/pods/$1:2381/proxy/metrics" | sed -n "s/^$2 //p"; }

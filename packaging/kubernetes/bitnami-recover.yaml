@@ -1,4 +1,4 @@
-# Under Bitnami's charts, after a lost quorum: makes a new cluster of one pod's volume (docs/bitnami.md#most-volumes-are-lost).
+# Under Bitnami's charts, after a lost quorum: makes a new cluster of one pod's volume (docs/deploy/bitnami.md#most-volumes-are-lost).
 # Put in the name of that pod and of your image. It waits until that pod has stopped, and runs once.
 # If the pods have an archive or an encryption key, give this job the same variables and volumes.
 apiVersion: batch/v1

@@ -1,4 +1,4 @@
-# For the move from Bitnami's chart to ours: saves a snapshot in a volume of its own (docs/bitnami.md#move-to-our-chart).
+# For the move from Bitnami's chart to ours: saves a snapshot in a volume of its own (docs/deploy/bitnami.md#move-to-our-chart).
 # Put in the name of their Service, which their Secret has too, and of our etcd image. The volume must have room for the database.
 # Without authentication, remove "env". If their clients use TLS, mount those files, and add ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
 apiVersion: v1

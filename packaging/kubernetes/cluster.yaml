@@ -1,4 +1,4 @@
-# Three members in the namespace etcd, for those without Helm (docs/kubernetes.md). render.sh makes this file from the chart.
+# Three members in the namespace etcd, for those without Helm (docs/deploy/kubernetes.md). render.sh makes this file from the chart.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

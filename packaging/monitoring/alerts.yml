@@ -1,5 +1,5 @@
 # Alerts for etcd clusters: add this file to rule_files in prometheus.yml. Members are all targets of one job whose name contains "etcd".
-# docs/troubleshooting.md says what to do about each. `promtool test rules alerts.test.yml` tests them.
+# docs/operate/troubleshooting.md says what to do about each. `promtool test rules alerts.test.yml` tests them.
 groups:
   - name: etcd
     rules:

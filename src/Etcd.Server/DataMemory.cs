@@ -6,7 +6,7 @@ using Etcd.Store.V2;
 
 namespace Etcd.Server;
 
-/// <summary>Whether the member has memory for more data (docs/limits.md#memory). Thread-safe.</summary>
+/// <summary>Whether the member has memory for more data (docs/reference/limits.md#memory). Thread-safe.</summary>
 internal sealed class DataMemory
 {
     /// <summary>Such writes are how large values leave the history of the v2 store, so that history must not keep them out.</summary>

@@ -17,7 +17,7 @@ using Etcd.Server.Workers;
 
 namespace Etcd.Server;
 
-/// <summary>What a feature may use when it attaches to a member that has not started yet (docs/development/start.md).</summary>
+/// <summary>What a feature may use when it attaches to a member that has not started yet (docs/internals/start.md).</summary>
 /// <param name="Stopping">Is canceled when the member begins to reject requests.</param>
 internal sealed record MemberParts(
     BootedMember Booted, MemberOptions Options, IFileSystem Files, MemberEnd End, TimeProvider Clock, Logger Log,

@@ -7,7 +7,7 @@ using Google.Protobuf;
 
 namespace Crash;
 
-/// <summary>A follower returns after more was written than the leader's memory holds (docs/development/catching-up.md).</summary>
+/// <summary>A follower returns after more was written than the leader's memory holds (docs/internals/catching-up.md).</summary>
 public sealed class CatchUpTests
 {
     private const string Verbose = "--log-level=info";

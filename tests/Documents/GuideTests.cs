@@ -9,8 +9,8 @@ public sealed partial class GuideTests
     private const string EndOfStep = "--- end of step ---";
 
     [Theory]
-    [InlineData("getting-started.md")]
-    [InlineData("users.md")]
+    [InlineData("start/getting-started.md")]
+    [InlineData("secure/users.md")]
     public void Guide_EveryCommand_PrintsWhatThePageShows(string page)
     {
         _ = RealTool.Require("ip", "iproute2");

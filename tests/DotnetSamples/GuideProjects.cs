@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace DotnetSamples;
 
-/// <summary>Makes projects of the C# in docs/dotnet.md, one for each list of packages that a fragment names in its first line.</summary>
+/// <summary>Makes projects of the C# in docs/start/dotnet.md, one for each list of packages that a fragment names in its first line.</summary>
 /// <remarks>A fragment gets nothing but the implicit usings of its kind of project, and the variables that the guide introduces.</remarks>
 internal static partial class GuideProjects
 {

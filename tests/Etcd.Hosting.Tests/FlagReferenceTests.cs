@@ -3,14 +3,14 @@ using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests;
 
-/// <summary>docs/flags.md is what the flag table says.</summary>
+/// <summary>docs/reference/flags.md is what the flag table says.</summary>
 public sealed class FlagReferenceTests
 {
     [Fact]
     public void Document_Always_EqualsTheTable()
     {
         string table = FlagReference.Print();
-        Assert.Equal(table, GeneratedPage.Read("flags.md", table));
+        Assert.Equal(table, GeneratedPage.Read("reference/flags.md", table));
     }
 
     /// <summary>Whatever a real server's help names, this one takes.</summary>

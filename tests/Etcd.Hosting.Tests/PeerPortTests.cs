@@ -23,7 +23,7 @@ public sealed partial class PeerPortTests
     [Fact]
     public void EveryRoute_IsInTheManualWithItsRight()
     {
-        string section = File.ReadAllText(Path.Combine(Golden.Root, "..", "..", "docs", "security.md")).Split("\n## The peer port\n\n")[1];
+        string section = File.ReadAllText(Path.Combine(Golden.Root, "../../docs/secure/security.md")).Split("\n## The peer port\n\n")[1];
         string[][] rows = [.. section.Split("\n\n").First(static block => block.StartsWith("| Route", StringComparison.Ordinal))
             .Split('\n').Skip(2).Select(static row => row.Split('|', StringSplitOptions.TrimEntries))];
 

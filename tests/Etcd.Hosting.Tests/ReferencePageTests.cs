@@ -12,7 +12,7 @@ public sealed class ReferencePageTests
 
         What a member serves at `/metrics` with every feature on. Those that Go's etcd has keep its names and meaning. A metric with labels appears
         when it first has a value, and that of a feature only while the feature is on.
-        [Monitoring](install.md#monitoring) has alerts and a dashboard.
+        [Monitoring](../deploy/install.md#monitoring) has alerts and a dashboard.
 
         """;
 
@@ -33,7 +33,7 @@ public sealed class ReferencePageTests
             + "These name callers or files. They are served only on client URLs, and with authentication on only to root.\n\n"
             + Table(forRoot);
 
-        Assert.Equal(page, GeneratedPage.Read("metrics.md", page));
+        Assert.Equal(page, GeneratedPage.Read("reference/metrics.md", page));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ReferencePageTests
             await page.WriteAsync("```\n");
         }
 
-        Assert.Equal(page.ToString(), GeneratedPage.Read("commands/etcd.md", page.ToString()));
+        Assert.Equal(page.ToString(), GeneratedPage.Read("reference/commands/etcd.md", page.ToString()));
     }
 
     private static string Table(MetricRegistry registry) => "| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n" + string.Concat(

@@ -12,7 +12,7 @@ public sealed class CommandReferenceTests
             RootCommand.Create(),
             "The commands that Go's etcdutl does not have, with their `--help`. `etcdutl --help` lists the others.",
             "restore", "recover", "archive", "audit", "decrypt");
-        Assert.Equal(page, GeneratedPage.Read("commands/etcdutl.md", page));
+        Assert.Equal(page, GeneratedPage.Read("reference/commands/etcdutl.md", page));
     }
 
     /// <summary>A new command gets <c>IsOwn</c>, unless it reproduces a command of a Go tool.</summary>

@@ -43,7 +43,7 @@ public sealed partial class CitationTests
         string sources = string.Concat(Repository.Sources("tests").Select(File.ReadAllText));
         string[] names =
         [
-            .. File.ReadLines(Repository.Combine("docs/development/health.md")).SkipWhile(static line => line != "## What says ok")
+            .. File.ReadLines(Repository.Combine("docs/internals/health.md")).SkipWhile(static line => line != "## What says ok")
                 .Where(static line => line.EndsWith("` |", StringComparison.Ordinal))
                 .SelectMany(static row => row.Split('|')[^2].Split(',', StringSplitOptions.TrimEntries))
                 .Select(static name => name.Trim('`')),

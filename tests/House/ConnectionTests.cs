@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace House;
 
-/// <summary>No outgoing connection is left to .NET's own rules for CAs and proxies (docs/outgoing-connections.md).</summary>
+/// <summary>No outgoing connection is left to .NET's own rules for CAs and proxies (docs/reference/outgoing-connections.md).</summary>
 public sealed class ConnectionTests
 {
     [Theory]

@@ -97,7 +97,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     public void Recovery_UnderAnyChart_KeepsTheVolumes()
     {
         Assert.Contains("whenScaled: Retain", Render("recover=etcd-0").Succeeded().Output, StringComparison.Ordinal);
-        Assert.All(["kubernetes.md", "bitnami.md"], static guide =>
+        Assert.All(["deploy/kubernetes.md", "deploy/bitnami.md"], static guide =>
             Assert.DoesNotMatch("(--replicas|replicaCount)[ =]0", File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", guide))));
     }
 

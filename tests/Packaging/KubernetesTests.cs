@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Packaging;
 
-/// <summary>docs/kubernetes.md and packaging/kubernetes/: the command lines of the pods, run as processes.</summary>
+/// <summary>docs/deploy/kubernetes.md and packaging/kubernetes/: the command lines of the pods, run as processes.</summary>
 public sealed partial class KubernetesTests : IDisposable
 {
     private readonly Servers _servers = new();

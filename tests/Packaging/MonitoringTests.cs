@@ -21,7 +21,7 @@ public sealed partial class MonitoringTests : IDisposable
     [Fact]
     public void Rules_EachAlert_IsInTheRunbook()
     {
-        string runbook = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "troubleshooting.md"));
+        string runbook = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "operate/troubleshooting.md"));
         Assert.All(Alert().Matches(File.ReadAllText(s_rules)), match => Assert.Contains($"`{match.Groups["name"].Value}`", runbook, StringComparison.Ordinal));
     }
 

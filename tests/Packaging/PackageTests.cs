@@ -134,8 +134,9 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
         Assert.Empty(Directory.GetFiles(manual, "*.md", SearchOption.AllDirectories).SelectMany(static page => Links(page)
             .Where(link => !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link))).Select(link => $"{page}: {link}")));
         // Only links to source code may have become plain text.
-        Assert.All(Directory.GetFiles(sources, "*.md"), page => Assert.All(
-            Links(page).Except(Links(Path.Combine(manual, "docs", Path.GetFileName(page))), StringComparer.Ordinal),
+        string[] folders = ["", "start", "deploy", "secure", "operate", "recover", "reference"];
+        Assert.All(folders.SelectMany(folder => Directory.GetFiles(Path.Combine(sources, folder), "*.md")), page => Assert.All(
+            Links(page).Except(Links(Path.Combine(manual, "docs", Path.GetRelativePath(sources, page))), StringComparer.Ordinal),
             static link => Assert.Matches(SourceCode(), link)));
     }
 
@@ -145,6 +146,6 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
     [GeneratedRegex(@"(\]\(|src="")(?!\w+:)(?<path>[^)#""]+)", RegexOptions.ExplicitCapture)]
     private static partial Regex Link();
 
-    [GeneratedRegex(@"^\.\./(src/|tests/|sim/|CONTRIBUTING\.md)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"^(\.\./)+(src/|tests/|sim/|CONTRIBUTING\.md)", RegexOptions.ExplicitCapture)]
     private static partial Regex SourceCode();
 }

@@ -4,7 +4,7 @@ using static Setup.Machines;
 
 namespace Setup;
 
-/// <summary>Every command in docs/commands honours <c>-w json</c>.</summary>
+/// <summary>Every command in docs/reference/commands honours <c>-w json</c>.</summary>
 public sealed class JsonOutputTests
 {
     private const string Changed = "\"changed\":true", Unchanged = "\"changed\":false", Ok = "\"ok\":true";
@@ -67,7 +67,7 @@ public sealed class JsonOutputTests
     public void EveryCommandOfTheManual_HasAnExampleHere()
     {
         string[] lines = [Console, .. s_beforeStart.Concat(s_whileRunning).Concat(s_afterStop).Select(static each => each.Line)];
-        string[] commands = [.. Directory.GetFiles(Path.Combine(Golden.Root, "../../docs/commands")).SelectMany(File.ReadLines)
+        string[] commands = [.. Directory.GetFiles(Path.Combine(Golden.Root, "../../docs/reference/commands")).SelectMany(File.ReadLines)
             .Where(static line => line.StartsWith("## ", StringComparison.Ordinal)).Select(static line => line[3..])];
 
         Assert.NotEmpty(commands);

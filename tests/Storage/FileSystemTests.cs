@@ -7,7 +7,7 @@ using Interop.Servers;
 
 namespace Storage;
 
-/// <summary>What a member does with its files, on each file system that users put them on (docs/file-systems.md).</summary>
+/// <summary>What a member does with its files, on each file system that users put them on (docs/reference/file-systems.md).</summary>
 public sealed class FileSystemTests
 {
     /// <summary>With <see cref="ValueBytes"/>, more than the sockets hold of a download that has paused.</summary>

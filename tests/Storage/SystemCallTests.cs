@@ -3,7 +3,7 @@ using Interop.Servers;
 
 namespace Storage;
 
-/// <summary>A member on a system where one system call fails or is missing (docs/file-systems.md). strace makes it so.</summary>
+/// <summary>A member on a system where one system call fails or is missing (docs/reference/file-systems.md). strace makes it so.</summary>
 public sealed class SystemCallTests : IDisposable
 {
     private const string Segment = "member/wal/0000000000000000-0000000000000000.wal";

@@ -3,7 +3,7 @@ using Etcd.Encryption.Sources.Tests;
 
 namespace Year;
 
-/// <summary>The cluster's key in Vault, with the policy of docs/encryption.md.</summary>
+/// <summary>The cluster's key in Vault, with the policy of docs/secure/encryption.md.</summary>
 internal static class TransitKey
 {
     private const string Policy = """

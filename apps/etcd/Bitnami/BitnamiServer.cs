@@ -37,7 +37,7 @@ internal static class BitnamiServer
         {
             return options.Pod.RestoreFrom.Length == 0 ? parsed : throw new BootException(
                 "ETCD_START_FROM_SNAPSHOT and ETCD_DISASTER_RECOVERY work only under Bitnami's charts",
-                "remove them; to start from a snapshot, restore it into the volume first (docs/backup.md)");
+                "remove them; to start from a snapshot, restore it into the volume first (docs/recover/backup.md)");
         }
         // For one replica the charts list no pods, and the default is right.
         options.Pod.ListsPods = true;

@@ -5,7 +5,7 @@ using Etcd.Tls;
 
 namespace Etcd.App.Bitnami;
 
-/// <summary>The variables that Bitnami's charts set beside etcd's own (docs/bitnami.md).</summary>
+/// <summary>The variables that Bitnami's charts set beside etcd's own (docs/deploy/bitnami.md).</summary>
 internal sealed class BitnamiVariables(IReadOnlyDictionary<string, string> environment)
 {
     private static readonly string[] s_own =

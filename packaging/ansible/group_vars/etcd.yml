@@ -1,4 +1,4 @@
-# What the tasks share. Your own variables belong in the inventory; docs/ansible.md lists them.
+# What the tasks share. Your own variables belong in the inventory; docs/deploy/ansible.md lists them.
 
 # Without pipelining, Ansible writes the arguments of a task, and so a token, to a temporary file on the machine.
 ansible_pipelining: true

@@ -63,7 +63,7 @@ internal sealed class EncryptionChecker(World world)
     }
 
     /// <summary>A restore also keeps files that a power cut has torn. The member cannot check those, and asks the operator to delete the
-    /// folder (docs/encryption.md). The lost cluster was done, so the folder must hold nothing readable.</summary>
+    /// folder (docs/secure/encryption.md). The lost cluster was done, so the folder must hold nothing readable.</summary>
     private void DeleteListedFolders(SimMember member)
     {
         foreach (string path in member.Running?.Encryption?.PlainFiles ?? [])

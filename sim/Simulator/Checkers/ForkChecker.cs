@@ -5,7 +5,7 @@ using Etcd.Simulation.Runs;
 
 namespace Etcd.Simulation.Checkers;
 
-/// <summary>Checks what docs/replace-a-site.md promises of two sites. Each method lets the time pass that the promise allows.</summary>
+/// <summary>Checks what docs/recover/replace-a-site.md promises of two sites. Each method lets the time pass that the promise allows.</summary>
 /// <param name="passSecond">Runs both sites for a second.</param>
 internal sealed class ForkChecker(IObjectStore store, Findings findings, Action passSecond)
 {

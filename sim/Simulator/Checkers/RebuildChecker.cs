@@ -13,7 +13,7 @@ using Member = Etcd.Server.Member;
 
 namespace Etcd.Simulation.Checkers;
 
-/// <summary>Holds a rebuilt cluster to what docs/backup.md promises, before its first client comes.</summary>
+/// <summary>Holds a rebuilt cluster to what docs/recover/backup.md promises, before its first client comes.</summary>
 internal sealed class RebuildChecker(Disaster lost, World world)
 {
     private const long Billion = 1_000_000_000;

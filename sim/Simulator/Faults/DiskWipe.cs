@@ -34,7 +34,7 @@ internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
         if (!world.CanLoseADisk(target))
             return;
         target.Wipe();
-        // As docs/members.md advises: flags that name only the first member cannot tell a lost disk from a first start.
+        // As docs/operate/members.md advises: flags that name only the first member cannot tell a lost disk from a first start.
         target.Options.JoinExisting |= target.Options.InitialCluster == World.InitialCluster(1);
         target.Boot(TimeSpan.FromMilliseconds(10));
         // Nobody is there to tell the target at its start that it has run before.

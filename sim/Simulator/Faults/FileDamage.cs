@@ -42,7 +42,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
     {
         string[] In(string folder, string extension) =>
             [.. target.Disk.List(folder).Where(name => Path.GetExtension(name) == extension).Select(name => Path.Combine(folder, name))];
-        // A log that has lost its newest segment may look like one that never had it (docs/damage.md#limits).
+        // A log that has lost its newest segment may look like one that never had it (docs/recover/damage.md#limits).
         string[] others = chance.Below(10) switch
         {
             0 => In(target.Options.LogDirectory, ".wal")[..^(kind == FaultKind.LostFile ? 1 : 0)],

@@ -1,6 +1,6 @@
 namespace Etcd.Simulation.Rebuilding;
 
-/// <summary>How the operator gets a cluster back that is lost for good (docs/backup.md).</summary>
+/// <summary>How the operator gets a cluster back that is lost for good (docs/recover/backup.md).</summary>
 internal enum RebuildKind
 {
     None,

@@ -1,6 +1,6 @@
 namespace Etcd.Api.Admission;
 
-/// <summary>One entry of <c>--limits-file</c> (docs/limits.md#request-rates). A rate of null is not limited.</summary>
+/// <summary>One entry of <c>--limits-file</c> (docs/reference/limits.md#request-rates). A rate of null is not limited.</summary>
 public sealed record RateLimit
 {
     /// <summary>As <see cref="User"/>: every user has these rates for itself.</summary>

@@ -8,7 +8,7 @@ using Etcd.Server;
 
 namespace Etcd.Api.Admission;
 
-/// <summary>Refuses key-value requests beyond the rates of <c>--limits-file</c> (docs/limits.md#request-rates). Thread-safe.</summary>
+/// <summary>Refuses key-value requests beyond the rates of <c>--limits-file</c> (docs/reference/limits.md#request-rates). Thread-safe.</summary>
 public sealed class RateLimiter(IMember member, MetricRegistry registry, TimeProvider clock)
 {
     private readonly MetricFamily<Counter> _refused = registry.AddCounterFamily(

@@ -3,7 +3,7 @@ using Etcd.Foundation.Metrics;
 
 namespace Etcd.Api.Health;
 
-/// <summary>The health checks as metrics, which is how doctor, the console and the alerts read them (docs/development/health.md).</summary>
+/// <summary>The health checks as metrics, which is how doctor, the console and the alerts read them (docs/internals/health.md).</summary>
 internal static class HealthMetrics
 {
     /// <param name="forAdmins">Only root sees these, in the same scrape as the others.</param>

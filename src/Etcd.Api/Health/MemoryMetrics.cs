@@ -3,7 +3,7 @@ using Etcd.Foundation.Metrics;
 
 namespace Etcd.Api.Health;
 
-/// <summary>The figures of the memory accountant (docs/limits.md#memory).</summary>
+/// <summary>The figures of the memory accountant (docs/reference/limits.md#memory).</summary>
 internal static class MemoryMetrics
 {
     private static readonly (string Label, MemoryUse Use)[] s_uses =

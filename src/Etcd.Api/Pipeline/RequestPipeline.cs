@@ -9,7 +9,7 @@ using Etcd.Server;
 namespace Etcd.Api.Pipeline;
 
 /// <summary>The way of every client request to its handler: identify and authorize, rate-limit, announce, reserve, run, record
-/// (docs/development/pipeline.md).</summary>
+/// (docs/internals/pipeline.md).</summary>
 internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRecorder recorder, CallRecords records)
 {
     /// <inheritdoc cref="CallRecords.Audit"/>

@@ -10,7 +10,7 @@ using Etcd.Store.Mvcc;
 
 namespace Etcd.Api.Pipeline;
 
-/// <summary>The rights that routes can need while authentication is on (docs/security.md#routes).</summary>
+/// <summary>The rights that routes can need while authentication is on (docs/secure/security.md#routes).</summary>
 /// <remarks>They keep callers from the member's memory and log. What applies an entry, or reads after a barrier, checks again.</remarks>
 public sealed class Rights(IMember member, Callers callers, ApiOptions options, TimeProvider clock)
 {

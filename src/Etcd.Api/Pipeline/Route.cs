@@ -15,7 +15,7 @@ public delegate ValueTask<EtcdError?> Right(Call call);
 /// <exception cref="EtcdException">There will never be so much.</exception>
 public delegate Need Cost(Call call);
 
-/// <summary>Something that clients can call (docs/development/pipeline.md).</summary>
+/// <summary>Something that clients can call (docs/internals/pipeline.md).</summary>
 public abstract class Route(string path)
 {
     public string Path => path;

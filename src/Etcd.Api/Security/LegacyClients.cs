@@ -16,7 +16,7 @@ internal sealed class LegacyClients(bool areAdmitted, TimeProvider clock)
     private const int MaxCallers = 32, MaxProgramLength = 40;
 
     private const string SetTheFlag =
-        "upgrade those clients (Patroni to 4.1.1 or later), or set --auth-legacy-clients on every member (docs/users.md)";
+        "upgrade those clients (Patroni to 4.1.1 or later), or set --auth-legacy-clients on every member (docs/secure/users.md)";
 
     private static readonly TimeSpan s_timeReported = TimeSpan.FromMinutes(10);
 

@@ -9,7 +9,7 @@ using Etcd.Server;
 
 namespace Etcd.Api.Traffic;
 
-/// <summary>Counts calls by user, address and key prefix, and only while somebody waits for the figures (docs/top.md).</summary>
+/// <summary>Counts calls by user, address and key prefix, and only while somebody waits for the figures (docs/operate/top.md).</summary>
 public sealed class TrafficCounter(IMember member, TimeProvider clock) : IRecordListener
 {
     private const int MostSamples = 8, LongestMilliseconds = 60_000, DefaultDepth = 2, MostKeyBytes = 4096;

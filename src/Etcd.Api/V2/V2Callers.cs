@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.V2;
 
 /// <summary>Who makes a request of the v2 API, and what they may do. The v2 API has users and a switch of its own
-/// (docs/formats/v2.md#users-and-roles), and v3's switch closes it as well (docs/security.md#routes).</summary>
+/// (docs/formats/v2.md#users-and-roles), and v3's switch closes it as well (docs/secure/security.md#routes).</summary>
 /// <remarks>Basic credentials decide if there are any; then, with <c>--client-cert-auth</c>, the common name of the client's certificate if
 /// it names a user; else it is a guest.</remarks>
 /// <param name="isExplicit">See <see cref="ApiOptions.IsV2Explicit"/>.</param>

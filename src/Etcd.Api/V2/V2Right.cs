@@ -1,6 +1,6 @@
 namespace Etcd.Api.V2;
 
-/// <summary>What a route of the v2 API does, which decides who may call it (docs/security.md#routes).</summary>
+/// <summary>What a route of the v2 API does, which decides who may call it (docs/secure/security.md#routes).</summary>
 internal enum V2Right
 {
     /// <summary>Reads, writes or watches keys.</summary>

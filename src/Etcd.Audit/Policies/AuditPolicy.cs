@@ -2,7 +2,7 @@ using Etcd.Audit.Records;
 
 namespace Etcd.Audit.Policies;
 
-/// <summary>Which requests are recorded (docs/audit.md#policy). Each operation of a request is decided by itself, and one that is recorded
+/// <summary>Which requests are recorded (docs/secure/audit.md#policy). Each operation of a request is decided by itself, and one that is recorded
 /// is enough: otherwise a client could hide it in a transaction. Immutable.</summary>
 public sealed class AuditPolicy(IEnumerable<PolicyRule> rules)
 {

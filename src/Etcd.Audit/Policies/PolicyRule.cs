@@ -2,7 +2,7 @@ using Etcd.Audit.Records;
 
 namespace Etcd.Audit.Policies;
 
-/// <summary>One rule of a policy (docs/audit.md#policy). It matches an operation that meets all its conditions; a null one is
+/// <summary>One rule of a policy (docs/secure/audit.md#policy). It matches an operation that meets all its conditions; a null one is
 /// always met.</summary>
 /// <param name="Records">Level <c>Metadata</c>; false for <c>None</c>.</param>
 public sealed record PolicyRule(bool Records)

@@ -2,7 +2,7 @@ using Etcd.Foundation.Health;
 
 namespace Etcd.Audit.Writing;
 
-/// <summary>Declares what can go wrong with an audit log (docs/audit.md#monitoring).</summary>
+/// <summary>Declares what can go wrong with an audit log (docs/secure/audit.md#monitoring).</summary>
 public static class AuditHealth
 {
     public static void Declare(HealthChecks checks, AuditLog log)

@@ -2,7 +2,7 @@ using Etcd.Audit.Policies;
 
 namespace Etcd.Audit.Writing;
 
-/// <summary>What a request does about its line (docs/audit.md#modes).</summary>
+/// <summary>What a request does about its line (docs/secure/audit.md#modes).</summary>
 public enum AuditMode
 {
     /// <summary>It never waits.</summary>

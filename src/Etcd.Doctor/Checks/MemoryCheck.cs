@@ -2,7 +2,7 @@ using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Checks;
 
-/// <summary>Members whose keys, leases and users come near the limit at which writes are rejected (docs/sizing.md).</summary>
+/// <summary>Members whose keys, leases and users come near the limit at which writes are rejected (docs/deploy/sizing.md).</summary>
 internal static class MemoryCheck
 {
     private const string Used = "etcd_server_memory_bytes", Limit = "etcd_server_memory_limit_bytes";

@@ -90,7 +90,7 @@ internal static class QuorumCheck
         return new Finding(Name, Severity.Error, what)
         {
             Cure = Cures.StartServiceOrRecover,
-            FixForPods = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/kubernetes.md",
+            FixForPods = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/deploy/kubernetes.md",
             Machines = MachinesOf(missing.Length > 0 ? missing : facts.Voters.Where(static member => !member.Answers)),
         };
     }

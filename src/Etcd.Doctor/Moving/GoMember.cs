@@ -26,7 +26,7 @@ internal sealed class GoMember(InspectedMember seen)
     /// <summary>Whether its command line names a CA for clients. A config file overrides all flags.</summary>
     public bool ShowsClientCa => HasFlag("trusted-ca-file") && !HasFlag("config-file");
 
-    /// <summary>The memory that this server needs for the same keys and watches, by the upper figures of docs/sizing.md.</summary>
+    /// <summary>The memory that this server needs for the same keys and watches, by the upper figures of docs/deploy/sizing.md.</summary>
     public double NeededMemoryBytes
     {
         get

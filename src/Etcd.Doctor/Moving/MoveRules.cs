@@ -75,7 +75,7 @@ internal static class MoveRules
         double needed = Math.Ceiling(Math.Max(member.NeededMemoryBytes / LeastMemoryBytes, 1)) * LeastMemoryBytes;
         yield return new(
             "memory", "writes will be rejected when the keys no longer fit into the member's memory",
-            $"if its memory is limited, allow at least {ByteText.Of(needed)}, and more for many leases or v2 keys (docs/sizing.md)")
+            $"if its memory is limited, allow at least {ByteText.Of(needed)}, and more for many leases or v2 keys (docs/deploy/sizing.md)")
         { NeedsAction = member.NeededMemoryBytes > Math.Max(LeastMemoryBytes, member.Facts.Metrics.Sum("process_resident_memory_bytes")) };
         yield return new(
             "shrinking", "the database file will shrink while the member runs, which can spoil a plain copy of it",

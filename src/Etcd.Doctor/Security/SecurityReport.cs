@@ -48,7 +48,7 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
         _ => "not checked",
     };
 
-    /// <summary>For programs and for the console, as properties of the current object (docs/security-check.md#json).</summary>
+    /// <summary>For programs and for the console, as properties of the current object (docs/secure/security-check.md#json).</summary>
     public void WriteTo(Utf8JsonWriter json)
     {
         json.WriteNumber("failed", Count(Outcome.Failed));

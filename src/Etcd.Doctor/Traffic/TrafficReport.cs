@@ -39,7 +39,7 @@ public sealed class TrafficReport(TopRequest request, IReadOnlyList<MemberReply<
         ClusterFacts cluster, Func<MemberFacts, CancellationToken, Task<TopResponse>> call, CancellationToken cancellationToken) =>
         Task.WhenAll(cluster.Members.Select(member => MemberCall.AskAsync(member, call, "does not count its callers", cancellationToken)));
 
-    /// <summary>For programs and for the console, as properties of the current object (docs/top.md#json).</summary>
+    /// <summary>For programs and for the console, as properties of the current object (docs/operate/top.md#json).</summary>
     public void WriteTo(Utf8JsonWriter json)
     {
         json.WriteNumber("seconds", request.DurationMs / 1000.0);

@@ -2,7 +2,7 @@ using Etcd.Audit.Records;
 
 namespace Etcd.Enrollment.Joining;
 
-/// <summary>What a caller must prove on a join connection (docs/security.md#the-peer-port).</summary>
+/// <summary>What a caller must prove on a join connection (docs/secure/security.md#the-peer-port).</summary>
 [Flags]
 internal enum JoinRights
 {

@@ -12,7 +12,7 @@ using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 namespace Etcd.Enrollment.Joining;
 
 /// <summary>The start of a member that <c>etcd init</c> or <c>etcd join</c> has set up: it never begins an empty cluster a second time, and
-/// after losing its log it comes back as a new learner (docs/members.md#a-member-loses-its-data).</summary>
+/// after losing its log it comes back as a new learner (docs/operate/members.md#a-member-loses-its-data).</summary>
 /// <remarks><code>
 /// log lost → ask for a token → record it → the others replace the id → set the data aside → record the new id → start
 /// </code>Each step can be repeated after a crash. Nothing is moved before a quorum has accepted.</remarks>
@@ -27,7 +27,7 @@ internal sealed class ManagedStart(
 
     private string ReplaceByHand => options.Advice.ReplaceByName(options);
 
-    /// <summary>Gives the settings for the member's id. The first row that fits decides (docs/development/start.md).</summary>
+    /// <summary>Gives the settings for the member's id. The first row that fits decides (docs/internals/start.md).</summary>
     /// <param name="loss">Why the last run has found the log lost; null if it has not.</param>
     /// <exception cref="BootException">The member cannot start, or cannot rejoin.</exception>
     /// <exception cref="PkiException">A certificate or the record cannot be written.</exception>

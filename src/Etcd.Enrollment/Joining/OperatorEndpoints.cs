@@ -6,7 +6,7 @@ using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;
 
-/// <summary>The endpoints in root's <c>etcdctl.env</c> on a member (docs/members.md#the-endpoints-of-etcdctlenv).</summary>
+/// <summary>The endpoints in root's <c>etcdctl.env</c> on a member (docs/operate/members.md#the-endpoints-of-etcdctlenv).</summary>
 /// <remarks>Root's shell runs that file, so the packaged service must not be able to write it. There it reads a list that the service
 /// can write.</remarks>
 /// <param name="clientFolder">Has root's certificate, and is beside <c>etcdctl.env</c>.</param>

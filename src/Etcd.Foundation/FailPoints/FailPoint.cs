@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Etcd.Foundation.FailPoints;
 
-/// <summary>Named places where a tester can stop, delay or fail the process, under etcd's names; see docs/development/failpoints.md.</summary>
+/// <summary>Named places where a tester can stop, delay or fail the process, under etcd's names; see docs/internals/failpoints.md.</summary>
 /// <remarks>Calls exist only in the build of <c>./dev publish --failpoints</c>: the compiler leaves them out of every other one,
 /// so a place may be as hot as it likes.</remarks>
 public static class FailPoint

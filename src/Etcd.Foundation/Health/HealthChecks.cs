@@ -1,7 +1,7 @@
 namespace Etcd.Foundation.Health;
 
 /// <summary>The checks that a member's features declare. Doctor, <c>ok-to-stop</c>, the console, systemd's status, the log and the alerts
-/// all read these (docs/development/health.md).</summary>
+/// all read these (docs/internals/health.md).</summary>
 /// <remarks>Thread-safe.</remarks>
 public sealed class HealthChecks
 {

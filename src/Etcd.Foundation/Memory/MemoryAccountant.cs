@@ -2,7 +2,7 @@ using Etcd.Foundation.Logging;
 
 namespace Etcd.Foundation.Memory;
 
-/// <summary>Divides a member's heap among the uses of memory, in bytes (docs/development/memory.md). Thread-safe.</summary>
+/// <summary>Divides a member's heap among the uses of memory, in bytes (docs/internals/memory.md). Thread-safe.</summary>
 /// <remarks>It has no clock: its owner calls <see cref="Tick"/> every second.</remarks>
 public sealed class MemoryAccountant
 {

@@ -1,6 +1,6 @@
 namespace Etcd.Foundation.Memory;
 
-/// <summary>What a member's memory is used for. A use gets what the uses before it leave (docs/development/memory.md).</summary>
+/// <summary>What a member's memory is used for. A use gets what the uses before it leave (docs/internals/memory.md).</summary>
 public enum MemoryUse
 {
     /// <summary>The index of keys, leases, users and the v2 tree.</summary>

@@ -4,7 +4,7 @@ using Etcd.Protocol.Errors;
 
 namespace Etcd.Grpc.Server;
 
-/// <summary>What one call holds of the member's memory (docs/development/memory.md). For one thread at a time.</summary>
+/// <summary>What one call holds of the member's memory (docs/internals/memory.md). For one thread at a time.</summary>
 public sealed class CallMemory(Call call)
 {
     /// <summary>So much is part of what every call takes.</summary>

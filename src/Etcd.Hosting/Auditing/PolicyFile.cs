@@ -6,7 +6,7 @@ using Etcd.Settings;
 
 namespace Etcd.Hosting.Auditing;
 
-/// <summary>Reads <c>--audit-policy-file</c> (docs/audit.md#policy). A word that it does not know is an error: a rule that is misread
+/// <summary>Reads <c>--audit-policy-file</c> (docs/secure/audit.md#policy). A word that it does not know is an error: a rule that is misread
 /// would leave requests unrecorded, and nobody would notice.</summary>
 internal sealed class PolicyFile
 {

@@ -6,7 +6,7 @@ using YamlDotNet.Core;
 
 namespace Etcd.Hosting.Configuration;
 
-/// <summary>Reads the YAML (or JSON) of <c>--limits-file</c> (docs/limits.md#request-rates). Whatever it does not understand is an error: a
+/// <summary>Reads the YAML (or JSON) of <c>--limits-file</c> (docs/reference/limits.md#request-rates). Whatever it does not understand is an error: a
 /// limit that is silently missing would be noticed only when it is needed.</summary>
 internal static class LimitsText
 {

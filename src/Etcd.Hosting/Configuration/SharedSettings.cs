@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace Etcd.Hosting.Configuration;
 
-/// <summary>The settings that belong to the cluster and not to a machine (docs/members.md#settings).</summary>
+/// <summary>The settings that belong to the cluster and not to a machine (docs/operate/members.md#settings).</summary>
 internal static class SharedSettings
 {
     public const string ArchiveUrl = "archive-url", Key = "encryption-key", RecoveryKey = "encryption-recovery-key";

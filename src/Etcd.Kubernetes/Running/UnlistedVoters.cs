@@ -23,7 +23,7 @@ internal sealed class UnlistedVoters(IMember member, StatefulSet set, TimeProvid
             new BootException(
                 $"there is no quorum without {string.Join(", ", unlisted.Select(set.PodName))}, which the pod's settings do not list",
                 $"if they were scaled away, as by helm rollback, go back to {unlisted[^1] + 1} replicas with helm upgrade --no-hooks. "
-                    + "Remove their members before you scale down again (docs/bitnami.md)"),
+                    + "Remove their members before you scale down again (docs/deploy/bitnami.md)"),
             cancellationToken);
     }
 }

@@ -1,6 +1,6 @@
 namespace Etcd.Kubernetes.Starting;
 
-/// <summary>The rows of the start's decision for a pod that has no log to start from (docs/development/start.md#a-pod). A pure function:
+/// <summary>The rows of the start's decision for a pod that has no log to start from (docs/internals/start.md#a-pod). A pure function:
 /// the first row that fits gives the next step.</summary>
 internal static class PodPlan
 {

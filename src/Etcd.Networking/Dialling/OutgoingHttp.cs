@@ -5,7 +5,7 @@ using Etcd.Foundation.Files;
 
 namespace Etcd.Networking.Dialling;
 
-/// <summary>Sets up HTTP clients so that they treat CAs and proxies as Go and curl do (docs/outgoing-connections.md).</summary>
+/// <summary>Sets up HTTP clients so that they treat CAs and proxies as Go and curl do (docs/reference/outgoing-connections.md).</summary>
 /// <remarks>.NET's defaults trust only self-signed CAs, fetch missing issuers, and read <c>NO_PROXY</c> differently.</remarks>
 public static class OutgoingHttp
 {

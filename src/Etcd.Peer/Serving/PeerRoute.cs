@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Peer.Serving;
 
-/// <summary>Who may call a route of the peer port (docs/security.md#the-peer-port).</summary>
+/// <summary>Who may call a route of the peer port (docs/secure/security.md#the-peer-port).</summary>
 internal enum PeerRight
 {
     /// <summary>Whoever the listener admits. Only for what Go's etcd serves too, or what reveals nothing that a client needs a right

@@ -1,7 +1,7 @@
 namespace Etcd.Pki.Checking;
 
 /// <summary>The certificates that kubeadm makes for etcd. They last a year, and <c>kubeadm upgrade</c> does not renew them for an etcd
-/// that it skips (docs/kubeadm.md#renew-the-certificates).</summary>
+/// that it skips (docs/deploy/kubeadm.md#renew-the-certificates).</summary>
 public static class Kubeadm
 {
     /// <summary>The subject of their CA.</summary>

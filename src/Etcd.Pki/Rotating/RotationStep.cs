@@ -1,6 +1,6 @@
 namespace Etcd.Pki.Rotating;
 
-/// <summary>How far a rotation of the CAs is (docs/pki.md#rotate-the-cas). Machines that are one step apart work together.</summary>
+/// <summary>How far a rotation of the CAs is (docs/secure/pki.md#rotate-the-cas). Machines that are one step apart work together.</summary>
 public enum RotationStep
 {
     /// <summary>One set of CAs is trusted and signs.</summary>

@@ -107,7 +107,7 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError NotEnoughStartedMembers = new(StatusCode.Unknown, Prefix + "re-configuration failed due to not enough started members");
     public static readonly EtcdError TooManyRequests = new(StatusCode.Unknown, Prefix + "too many requests");
 
-    // Only this server has these (docs/limits.md#memory).
+    // Only this server has these (docs/reference/limits.md#memory).
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
     public static readonly EtcdError KeptValuesTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the values that this transaction writes again (ignore_value) are too large for this member's memory; put fewer keys at once");
     public static readonly EtcdError AuditUnavailable =

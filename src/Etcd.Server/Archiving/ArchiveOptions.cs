@@ -3,7 +3,7 @@ using Etcd.Store.Auth;
 
 namespace Etcd.Server.Archiving;
 
-/// <summary>The continuous backup (docs/backup.md).</summary>
+/// <summary>The continuous backup (docs/recover/backup.md).</summary>
 public sealed record ArchiveOptions
 {
     /// <summary>Null: nothing is archived. Whoever opened it closes it, after the member.</summary>

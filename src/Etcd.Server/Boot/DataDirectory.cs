@@ -4,7 +4,7 @@ using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Boot;
 
-/// <summary>Checks and creates the folders of a member (docs/data-directory.md). Checking writes nothing: a start that fails
+/// <summary>Checks and creates the folders of a member (docs/reference/data-directory.md). Checking writes nothing: a start that fails
 /// leaves no trace that the next one would take for a member.</summary>
 internal static class DataDirectory
 {

@@ -15,7 +15,7 @@ using Etcd.Wal.Snapshots;
 namespace Etcd.Server.Boot;
 
 /// <summary>The loop of a start: survey the directories, ask <see cref="StartPlan"/> for a step, and take it, until the member's files are
-/// open or the start is rejected (docs/development/start.md).</summary>
+/// open or the start is rejected (docs/internals/start.md).</summary>
 internal sealed class MemberBoot
 {
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(8);

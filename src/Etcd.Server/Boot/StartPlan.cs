@@ -1,6 +1,6 @@
 namespace Etcd.Server.Boot;
 
-/// <summary>The decision of a start, as a pure function: the first row that fits gives the next step (docs/development/start.md).</summary>
+/// <summary>The decision of a start, as a pure function: the first row that fits gives the next step (docs/internals/start.md).</summary>
 internal static class StartPlan
 {
     public static StartStep Decide(StartFacts facts) => facts switch

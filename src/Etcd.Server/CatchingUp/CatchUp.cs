@@ -7,7 +7,7 @@ using Etcd.Wal.Indexing;
 namespace Etcd.Server.CatchingUp;
 
 /// <summary>Gives raft the entries that a follower lacks and memory no longer has, from the log's segments
-/// (docs/development/catching-up.md). Member loop.</summary>
+/// (docs/internals/catching-up.md). Member loop.</summary>
 /// <remarks>The choice between entries and a snapshot is made once. After either, the follower gets entries until it needs only those in
 /// memory, so that a snapshot does not lead to the next.</remarks>
 internal sealed class CatchUp(

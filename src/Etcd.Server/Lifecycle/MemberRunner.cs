@@ -9,7 +9,7 @@ using Etcd.Server.Workers;
 namespace Etcd.Server.Lifecycle;
 
 /// <summary>The lifecycle of a member, in production and in the simulator. It takes the phases of a start in order, and starts again to
-/// repair damage or to rejoin (docs/development/start.md).</summary>
+/// repair damage or to rejoin (docs/internals/start.md).</summary>
 /// <param name="newPorts">Makes the ports of each run.</param>
 public sealed class MemberRunner(
     IDeployment deployment, Func<MemberRun, IPorts> newPorts, IFileSystem files, TimeProvider clock, Logger log)

@@ -1,6 +1,6 @@
 namespace Etcd.Server.Lifecycle;
 
-/// <summary>Decides what follows a run of a member (docs/development/start.md#starting-again).</summary>
+/// <summary>Decides what follows a run of a member (docs/internals/start.md#starting-again).</summary>
 internal sealed class RestartPolicy(TimeProvider clock)
 {
     /// <summary>A disk that damages every new database needs an operator, who hears of an exit.</summary>

@@ -6,7 +6,7 @@ namespace Etcd.Server.Loop;
 
 /// <summary>Finds the writes of this member's clients that a change of leader has provably lost, so that they can be proposed
 /// again.</summary>
-/// <remarks>The proof is in docs/development/leader-changes.md. No write is proposed in a new term before those of the last one are
+/// <remarks>The proof is in docs/internals/leader-changes.md. No write is proposed in a new term before those of the last one are
 /// settled. That keeps their order, and means that all unsettled writes have one term.</remarks>
 /// <param name="checksTerm">Whether that member takes a proposal only in the term in which it was sent; null while that is unknown.</param>
 internal sealed class LostProposals(RaftNode raft, ProposalTable clients, Func<ulong, bool?> checksTerm)

@@ -3,7 +3,7 @@ using Etcd.Protocol.Raft;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>Lets at most one copy of each forwarded batch into this leader's log (docs/development/leader-changes.md).
+/// <summary>Lets at most one copy of each forwarded batch into this leader's log (docs/internals/leader-changes.md).
 /// Member loop.</summary>
 /// <remarks>In doubt it drops the copy, and the write times out.</remarks>
 /// <param name="mostKeys">That it remembers of each member, of first copies and of repeats.</param>

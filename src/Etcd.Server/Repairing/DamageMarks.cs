@@ -3,7 +3,7 @@ using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Repairing;
 
-/// <summary>Empty files by which a member tells its next start what that cannot see for itself (docs/data-directory.md).</summary>
+/// <summary>Empty files by which a member tells its next start what that cannot see for itself (docs/reference/data-directory.md).</summary>
 internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
 {
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>

@@ -1,6 +1,6 @@
 namespace Etcd.Store.AtRest;
 
-/// <summary>Every file and folder that a member or a tool puts into a data directory (docs/data-directory.md).</summary>
+/// <summary>Every file and folder that a member or a tool puts into a data directory (docs/reference/data-directory.md).</summary>
 /// <remarks>Encryption looks for readable data by this table, and the simulator fails on a file that it lacks.</remarks>
 public static class MemberLayout
 {

@@ -4,7 +4,7 @@ namespace Consumers.Scenario;
 /// <param name="Folder">Has the logs of the members and the consumers.</param>
 internal sealed record Outcome(string Title, Judge[] Judges, string Folder)
 {
-    /// <summary>The table of docs/consumers.md, with a column for each trial.</summary>
+    /// <summary>The table of docs/start/consumers.md, with a column for each trial.</summary>
     public static string Table(IReadOnlyList<Outcome> trials) => string.Join('\n',
     [
         Row("Consumer", trials.Select(static trial => trial.Title)),

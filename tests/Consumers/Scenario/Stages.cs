@@ -1,6 +1,6 @@
 namespace Consumers.Scenario;
 
-/// <summary>The scenario of docs/consumers.md. Each step waits until every consumer has done its job after the step before.</summary>
+/// <summary>The scenario of docs/start/consumers.md. Each step waits until every consumer has done its job after the step before.</summary>
 internal sealed class Stages(Cluster cluster, Judge[] judges, string folder)
 {
     public async Task RunAsync(string program)

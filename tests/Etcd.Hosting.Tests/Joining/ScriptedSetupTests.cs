@@ -8,7 +8,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Joining;
 
-/// <summary>What a script needs of <c>etcd init</c> and <c>etcd join</c> (docs/ansible.md#write-your-own-script).</summary>
+/// <summary>What a script needs of <c>etcd init</c> and <c>etcd join</c> (docs/deploy/ansible.md#write-your-own-script).</summary>
 public sealed class ScriptedSetupTests
 {
     private const string Lifetime = "--certificate-lifetime=48h";

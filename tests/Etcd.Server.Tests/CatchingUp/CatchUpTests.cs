@@ -7,7 +7,7 @@ using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.CatchingUp;
 
-/// <summary>A follower lacks entries that the leader's memory no longer has (docs/development/catching-up.md).</summary>
+/// <summary>A follower lacks entries that the leader's memory no longer has (docs/internals/catching-up.md).</summary>
 public sealed class CatchUpTests : IAsyncDisposable
 {
     private const int ValueBytes = 20_000;

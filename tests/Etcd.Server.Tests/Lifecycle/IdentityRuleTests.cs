@@ -2,7 +2,7 @@ using Etcd.Server.Lifecycle;
 
 namespace Etcd.Server.Tests.Lifecycle;
 
-/// <summary>The table in docs/development/start.md#identity. Each row names the facts that hold.</summary>
+/// <summary>The table in docs/internals/start.md#identity. Each row names the facts that hold.</summary>
 public sealed class IdentityRuleTests
 {
     [Theory]

@@ -8,7 +8,7 @@ public sealed class MemberLayoutTests
     [Fact]
     public void Manual_HasEachRow_InTheSameOrder()
     {
-        IEnumerable<string> manual = File.ReadLines(Path.Combine(Golden.Root, "..", "..", "docs", "data-directory.md"))
+        IEnumerable<string> manual = File.ReadLines(Path.Combine(Golden.Root, "../../docs/reference/data-directory.md"))
             .Where(static line => line.StartsWith("| `", StringComparison.Ordinal))
             .Select(static line => string.Join('|', line.Split('|')[1..4]));
 

@@ -15,7 +15,7 @@ public sealed class CommandReferenceTests
                 + "`etcdctl options` the flags for endpoints, TLS and login.",
             "doctor", "top", "console", "member invite", "member replace", "member ok-to-stop", "invitation", "client", "archive",
             "encryption", "pki");
-        Assert.Equal(page, GeneratedPage.Read("commands/etcdctl.md", page));
+        Assert.Equal(page, GeneratedPage.Read("reference/commands/etcdctl.md", page));
     }
 
     /// <summary>A new command gets <c>IsOwn</c>, unless it reproduces a command of a Go tool.</summary>

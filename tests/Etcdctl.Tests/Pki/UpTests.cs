@@ -40,7 +40,7 @@ public sealed class UpTests
         await AssertOnlyMembersPassAsync(cluster);
     }
 
-    /// <summary>The commands of docs/pki.md on a cluster of our members that is being written to: no restart, and no write fails.</summary>
+    /// <summary>The commands of docs/secure/pki.md on a cluster of our members that is being written to: no restart, and no write fails.</summary>
     [Fact]
     public async Task Rotate_OurMembersUnderLoad_NoRestartAndNoFailure()
     {

@@ -1,6 +1,6 @@
 namespace Packaging.Operations;
 
-/// <summary>docs/members.md and docs/troubleshooting.md on lost members. The commands are read from the pages.</summary>
+/// <summary>docs/operate/members.md and docs/operate/troubleshooting.md on lost members. The commands are read from the pages.</summary>
 public sealed class MemberRunbookTests : IDisposable
 {
     private readonly RunbookCluster _cluster = new("abc");

@@ -6,7 +6,8 @@ namespace Packaging.Operations;
 internal static partial class Runbook
 {
     private static readonly string s_text =
-        string.Concat(new[] { "README.md", "troubleshooting.md", "members.md", "backup.md", "pki.md" }.Select(Read));
+        string.Concat(
+            new[] { "README.md", "operate/troubleshooting.md", "operate/members.md", "recover/backup.md", "secure/pki.md" }.Select(Read));
 
     /// <summary>The first code block or inline code that begins with these words, with its placeholders filled in.</summary>
     public static string Code(string beginning, params (string Placeholder, string Value)[] values) =>

@@ -84,7 +84,7 @@ async function refusal(response: Response): Promise<ApiError> {
   const text = await response.text();
   if (text.startsWith('CommonName of client')) {
     const rule = 'With authentication on and without --ca-dir, the JSON API refuses certificates that have a common name.';
-    return new ApiError(response.status, `${rule} Use one without; docs/console.md has the commands.`);
+    return new ApiError(response.status, `${rule} Use one without; docs/operate/console.md has the commands.`);
   }
   if (text.startsWith('404 page not found') && new URL(response.url).pathname.startsWith('/v3/')) {
     return new ApiError(response.status, 'This needs the JSON API, which is off on this member. Start it with --enable-grpc-gateway=true.');

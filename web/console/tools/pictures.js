@@ -1,4 +1,4 @@
-// Pictures of each page of a three-member cluster in each state, in out/pictures. Those that docs/console.md shows are copied to docs/pictures.
+// Pictures of each page of a three-member cluster in each state, in out/pictures. Those that docs/operate/console.md shows are copied to docs/pictures.
 // usage: node web/console/tools/pictures.js        THEIRS is an etcd in Go
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -87,7 +87,7 @@ internal static class DataRules
 
     private static Observation? LackedByGo(InspectedMember member, string feature) =>
         member.Member is { IsOurs: false, Version.Length: > 0, Metrics.IsEmpty: false }
-            ? Failed($"Go's etcd has no {feature}", new Fix("replace it with this server, as in docs/migrating.md"))
+            ? Failed($"Go's etcd has no {feature}", new Fix("replace it with this server, as in docs/start/migrating.md"))
             : null;
 
     private static IReadOnlyList<Observation> IsBackedUp(Inspection cluster) => cluster.Each(member => member.Report switch
@@ -119,6 +119,6 @@ internal static class DataRules
         if (cluster.Facts.Members.Select(static member => member.Report?.Backup?.Url).OfType<string>().FirstOrDefault() is { } url)
             return Fixes.Set(report.Process, [new("archive-url", url)]);
         Fix fix = Fixes.Set(report.Process, [new("archive-url", "URL") { ShellValue = $"\"${{URL:?set it to {ArchiveUrls}}}\"" }]);
-        return fix with { Advice = $"{fix.Advice}; URL is {ArchiveUrls} (docs/backup.md)" };
+        return fix with { Advice = $"{fix.Advice}; URL is {ArchiveUrls} (docs/recover/backup.md)" };
     }
 }

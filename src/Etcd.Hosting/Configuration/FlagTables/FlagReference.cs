@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Etcd.Hosting.Configuration.FlagTables;
 
-/// <summary>Writes docs/flags.md from the flag table.</summary>
+/// <summary>Writes docs/reference/flags.md from the flag table.</summary>
 internal static class FlagReference
 {
     private const string Head = """

@@ -1,6 +1,6 @@
 namespace Etcd.Hosting.Configuration.FlagTables;
 
-/// <summary>Headings of the help text and of docs/flags.md.</summary>
+/// <summary>Headings of the help text and of docs/reference/flags.md.</summary>
 internal static class FlagSections
 {
     public const string Member = "Member", Clustering = "Clustering", Discovery = "Discovery", Upkeep = "Compaction, watch and corruption checks",

@@ -1,7 +1,7 @@
 namespace Etcd.Hosting.Configuration.FlagTables;
 
 /// <summary>Every setting of the server, in the order of the help text. One row is all that a new flag needs: it gives the flag, the
-/// variable, the key of the config file, the help and its line in docs/flags.md.</summary>
+/// variable, the key of the config file, the help and its line in docs/reference/flags.md.</summary>
 internal static class FlagTable
 {
     public static IReadOnlyList<Setting> All { get; } =

@@ -46,7 +46,7 @@ tls:
   otherNames: []
 
 archive:
-  # s3://bucket/prefix switches the continuous backup on.
+  # s3://bucket/prefix, azblob://container/prefix or gs://bucket/prefix switches the continuous backup on.
   url: ""
   # A Secret with the AWS_* variables, unless the service account gives access.
   secret: ""

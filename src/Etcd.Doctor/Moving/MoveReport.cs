@@ -57,7 +57,8 @@ public sealed record MoveReport(
         !one.Member.Answers ? $"{one.Member.Title}: {one.Obstacle}"
         : one.CommandLine.Count == 0 || one.Member.Metrics.All("etcd_server_id").Count == 0
             ? $"{one.Member.Title}: its endpoint does not serve a member's /metrics and /debug/vars, so its flags and size are unknown; "
-                + "if it has --listen-client-http-urls, add --http-endpoints with those URLs. Otherwise use the table in docs/start/migrating.md"
+                + "if it has --listen-client-http-urls, add --http-endpoints with those URLs. "
+                + "Otherwise use the table in docs/start/migrating.md"
         : null;
 
     private static IEnumerable<string> NotSeenOf(GoMember[] members)

@@ -42,7 +42,8 @@ internal static class Fixes
         IEnumerable<string> members = cluster.Facts.Members.Select(static one => one.Member)
             .Where(static member => member is { Name.Length: > 0, Machine.Length: > 0 })
             .Select(static member => $"{member.Name}={member.Machine.Trim('[', ']')}").Order(StringComparer.Ordinal);
-        const string Advice = "create certificates, and install them as in \"Add TLS to a running cluster\" of docs/secure/security-check.md";
+        const string Advice =
+            "create certificates, and install them as in \"Add TLS to a running cluster\" of docs/secure/security-check.md";
         string list = string.Join(',', members);
         return new Fix(Advice, list.Length > 0 ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
     }

@@ -14,7 +14,8 @@ namespace Etcd.Kubernetes.Starting;
 /// <remarks>It stores nothing between two steps, so a crash only begins a new round.</remarks>
 internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log)
 {
-    private const string Recover = "start the other pods; if most volumes are lost, see \"Most volumes are lost\" in docs/deploy/kubernetes.md";
+    private const string Recover =
+        "start the other pods; if most volumes are lost, see \"Most volumes are lost\" in docs/deploy/kubernetes.md";
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -250,7 +251,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         {
             Certificates.Use(recorded ?? throw new BootException(
                 $"the volume has a member's data and no CAs, and none could be read from the Secret {set.Secret.Name}",
-                "if the volume is from Bitnami's chart, install that chart again, and follow \"Move to our chart\" in docs/deploy/bitnami.md. "
+                "if the volume is from Bitnami's chart, install that chart again, "
+                + "and follow \"Move to our chart\" in docs/deploy/bitnami.md. "
                     + "If the cluster was made with certificates of your own, set tls.mode to secrets (no --managed-dir)"));
             return null;
         }

@@ -86,7 +86,8 @@ internal static class StatusCommand
         return new ExitException(
             ExitCode.Error,
             $"no member archives: {string.Join("; ", reasons)}. "
-            + "Start the members with --archive-url=file:///absolute/path or s3://bucket/prefix, or use `etcdctl snapshot save FILE`");
+            + "Start the members with --archive-url=file:///absolute/path, s3://bucket/prefix, azblob://container/prefix "
+            + "or gs://bucket/prefix, or use `etcdctl snapshot save FILE`");
     }
 
     /// <summary>Without status and failure, the member does not know the call.</summary>

@@ -34,7 +34,8 @@ internal static class AccessRules
         };
         return Failed(
             "every client that can connect may read and change everything",
-            new Fix("give every client a user first (docs/secure/users.md), because requests without one are rejected afterwards", command));
+            new Fix(
+                "give every client a user first (docs/secure/users.md), because requests without one are rejected afterwards", command));
     }
 
     private static IReadOnlyList<Observation> ClosesLegacyCalls(Inspection cluster) => cluster.Each(static report =>

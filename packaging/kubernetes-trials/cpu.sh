@@ -16,11 +16,13 @@ limit_cpu() {
 
 keep_load() { while true; do shop check perf --prefix "/shop/perf/$SECONDS/" || true; done; }
 
-# names_cpu POD SLOW-POD
-names_cpu() { { kubectl exec "$1" -- etcdctl doctor || true; } | tee -a doctor.log | grep "$2.*short of CPU"; }
+# names_cpu POD SLOW-POD: a throttled pod can take longer than the default 5 s to send its metrics.
+names_cpu() {
+  { kubectl exec "$1" -- etcdctl doctor --command-timeout 20s 2>/dev/null || true; } | tee -a doctor.log | grep "$2.*short of CPU"
+}
 
 try_cpu_limit() {
-  local pod leader follower before began
+  local pod leader follower before began is_named=true
   begin_release
   serve load keep_load
   for pod in etcd-{0,1,2}; do if leads "$pod"; then leader=$pod; else follower=$pod; fi; done
@@ -29,11 +31,12 @@ try_cpu_limit() {
   patience=60 await follows "$leader"
   say "  the limited leader has handed over after $((SECONDS - began)) s"
   kubectl logs "$leader" | grep 'transferring leadership' >&2
-  patience=60 await names_cpu "$follower" "$leader"
-  grep "short of CPU" await.log >&2
+  patience=60 await names_cpu "$follower" "$leader" || is_named=false
+  cat await.log >&2
 
   for pod in etcd-{0,1,2}; do limit_cpu "$pod" 50; done
   before=$(count_leaders)
   sleep 60
   [ "$(count_leaders)" = "$before" ] || fail "equally limited pods have changed their leader"
+  $is_named || fail "doctor does not name the CPU of the limited pod"
 }

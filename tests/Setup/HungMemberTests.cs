@@ -18,7 +18,7 @@ public sealed class HungMemberTests
         await site.RunAsync($"{As("a", "move-leader a")} && kill -STOP $(cat c.pid)");
 
         // The hung member is the first endpoint in its own folder.
-        await site.FailAsync(As("c", "move-leader c --command-timeout 5s"), "did not take over");
+        await site.FailAsync(As("c", "move-leader c --command-timeout 5s"), "far behind");
         await site.RunAsync(As("a", "member remove c"), "pki rotate --stolen");
     }
 }

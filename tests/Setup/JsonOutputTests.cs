@@ -14,7 +14,7 @@ public sealed class JsonOutputTests
     [
         new("etcd init --name a --address $NET.1 --dir a --archive-url $URL $KEY", Changed, "\"ready\":true"),
         new("etcd check --config-file a/etcd.yaml", "\"problems\":[]"),
-        new("etcd check -- --cert-file missing --key-file missing", "\"ready\":false", "\"fix\":") { ExitCodes = "1" },
+        new("etcd check --config-file missing.yaml", "\"ready\":false", "\"fix\":") { ExitCodes = "1" },
         new("etcd adopt --config-file a/etcd.yaml", Unchanged, "\"managed\":true"),
         new($"etcdctl pki init {Depot}", "ca/crt"),
         new($"etcdctl pki new-cert h {Depot}", "h/csr"),

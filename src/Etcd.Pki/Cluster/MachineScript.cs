@@ -27,8 +27,11 @@ internal static class MachineScript
 
         # Debian's packages start a cluster of one when they are installed. On its data, this member would ignore the other members.
         if [ -d "$root$data/member/wal" ] && ! grep -rqaF "$peer_url" "$root$data/member"; then
-          revision=$({ etcdctl --endpoints=http://127.0.0.1:2379 --command-timeout=1s endpoint status -w fields ||
-            timeout 5 etcdutl snapshot status "$root$data/member/snap/db" -w fields; } 2>/dev/null | sed -n 's/^"Revision" : //p')
+          # A running member locks its database, so only its response counts, and a busy machine needs time for that.
+          patience=1s database=$root$data/member/snap/db
+          if [ -e "$database" ] && ! flock --nonblock --shared "$database" true; then patience=10s; fi
+          revision=$({ etcdctl --endpoints=http://127.0.0.1:2379 --command-timeout=$patience endpoint status -w fields ||
+            timeout 5 etcdutl snapshot status "$database" -w fields; } 2>/dev/null | sed -n 's/^"Revision" : //p')
           case $revision in
             0 | 1) grep -rqaF http://localhost:2380 "$root$data/member" ;;
             *) false ;;

@@ -86,7 +86,10 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         if (report.Data.V2.HasKeys)
             shared.Flags.TryAdd("enable-v2", "");
         if (from.IsCopy)
-            shared.Flags[SharedSettings.ClusterName] = $"copy of {shared.Flags.GetValueOrDefault(SharedSettings.ClusterName, "a backup")}";
+        {
+            string original = shared.Flags.TryGetValue(SharedSettings.ClusterName, out string? named) ? named : "a backup";
+            shared.Flags[SharedSettings.ClusterName] = $"copy of {original}";
+        }
         return (_cas!.Authority, shared);
     }
 

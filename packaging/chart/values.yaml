@@ -48,7 +48,7 @@ tls:
 archive:
   # s3://bucket/prefix, azblob://container/prefix or gs://bucket/prefix switches the continuous backup on.
   url: ""
-  # A Secret with the AWS_* variables, unless the service account gives access.
+  # A Secret with the store's variables, such as AWS_*, unless the service account gives access.
   secret: ""
 
 encryption:

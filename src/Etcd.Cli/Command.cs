@@ -26,6 +26,10 @@ public sealed class Command<TRun>
     /// <summary>Go's tools have neither this command nor those below it. With <c>-w json</c> such a command must report a result.</summary>
     public bool IsOwn { get => field || Parent is { IsOwn: true }; init; }
 
+    /// <summary>Its standard output is the content of a file. Only a flag changes that format, and no variable that is meant for other
+    /// commands.</summary>
+    public bool PrintsFile { get; init; }
+
     /// <summary>Of the root: every help text lists the global flags, and has nothing but the usage. Otherwise it begins with a
     /// description, and a command <c>options</c> lists them.</summary>
     public bool ListsGlobalFlags { get; init; }

@@ -32,7 +32,7 @@ internal sealed class Invocation(Command command, FlagSet flags, Terminal termin
         }
     }
 
-    public override string Format => Globals.Text("write-out");
+    public override string Format => (Command.PrintsFile ? Flags : Globals).Text("write-out");
 
     /// <summary>Prints in the format that <c>--write-out</c> asks for.</summary>
     public Printer Printer => _printer ??= Printer.For(Format, Globals.IsOn("hex"), Terminal);

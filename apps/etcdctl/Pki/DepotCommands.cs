@@ -22,16 +22,17 @@ internal static class DepotCommands
             Flag.Text("ip", "127.0.0.1", "IP addresses of the host, comma-separated"),
             Flag.Text("domain", "", "DNS names of the host, comma-separated")),
         Depot("sign <name>", "Signs the certificate request of a host", Sign).With(Passphrase(), Years()),
-        Depot("chain [name]", "Prints the CA certificate and the certificate of a host", Chain),
-        Depot("export [name]", "Writes certificate and key as a tar archive to standard output", Export).With(
+        Depot("chain [name]", "Prints the CA certificate and the certificate of a host", Chain, printsFile: true),
+        Depot("export [name]", "Writes certificate and key as a tar archive to standard output", Export, printsFile: true).With(
             Passphrase(), Flag.Bool("insecure", value: false, "export the key unencrypted, as etcd needs it")),
         Depot("status", "Shows when the certificates of a depot expire", Status),
     ];
 
-    private static Command Depot(string use, string summary, Action<Invocation, CaDepot> work) => new Command
+    private static Command Depot(string use, string summary, Action<Invocation, CaDepot> work, bool printsFile = false) => new Command
     {
         Use = use,
         Short = summary,
+        PrintsFile = printsFile,
         Run = invocation =>
         {
             PkiCommands.Guard(() =>
@@ -122,7 +123,7 @@ internal static class DepotCommands
         static DateTimeOffset? EndOf(string pem)
         {
             using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
-            return certificate.NotAfter;
+            return new DateTimeOffset(certificate.NotAfter);
         }
     }
 

@@ -1,7 +1,6 @@
 using Etcd.Cli;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Text;
-using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;
 

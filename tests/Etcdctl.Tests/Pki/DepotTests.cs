@@ -42,6 +42,8 @@ public sealed class DepotTests : IDisposable
         ToolResult chain = await ToolAsync("chain", "alice");
         Assert.Equal(File.ReadAllText(P("ca.crt")) + File.ReadAllText(P("alice.host.crt")), chain.Output);
         Assert.Equal("Outputting CA and Host certificate body:\n", chain.Error);
+        var json = new ToolInput { Environment = new Dictionary<string, string> { ["ETCDCTL_WRITE_OUT"] = "json" } };
+        Assert.Equal(chain.Output, (await Tool.RunAsync(json, "pki", "chain", "alice", "--depot-path", _folder.Path)).Output);
     }
 
     [Fact]

@@ -83,6 +83,8 @@ edited_unit() {
   say "A machine whose packaged unit was edited"
   boot_with_go rpm-unit 'sed -i "s|^ExecStart.*|& --data-dir mine|; /^EnvironmentFile/d" /usr/lib/systemd/system/etcd.service'
   check_takeover
+  install --oldpackage /go.rpm >/dev/null
+  check "Go's etcd finds the data again" world inside sh -c 'systemctl restart etcd; etcdctl get hello'
   halt
 }
 
@@ -91,6 +93,29 @@ drop_in() {
   boot_with_go rpm-drop-in 'mkdir /etc/systemd/system/etcd.service.d; cd /etc/systemd/system/etcd.service.d
     printf "[Service]\nEnvironmentFile=\nExecStart=\nExecStart=/usr/bin/etcd --data-dir mine\n" >own.conf'
   check_takeover
+  halt
+}
+
+other_user() {
+  say "A machine whose own unit has another user"
+  boot_with_go rpm-user 'useradd other; chown other: /var/lib/etcd
+    sed s/User=etcd/User=other/ /usr/lib/systemd/system/etcd.service >/etc/systemd/system/etcd.service'
+  check_takeover
+  halt
+}
+
+config_file() {
+  say "A machine whose config file has only a name"
+  boot_with_go rpm-config 'echo "name: first" >/etc/etcd/etcd.yaml; echo ETCD_CONFIG_FILE=/etc/etcd/etcd.yaml >/etc/etcd/etcd.conf'
+  check_takeover
+  halt
+}
+
+other_layout() {
+  say "A machine whose package has another layout"; boot_with_go rpm-layout 'rm /etc/etcd/etcd.conf'
+  check 'is refused' 'cannot replace it' install /ours.rpm
+  inside systemctl restart etcd
+  check "and keeps Go's etcd" '"etcdserver":"3.[45]' version
   halt
 }
 
@@ -104,6 +129,8 @@ forgotten_store() {
 }
 
 prepare
-for part in ${PARTS:-clean_machine takeover edited_settings edited_unit drop_in forgotten_store}; do $part; done
+for part in ${PARTS:-clean_machine takeover edited_settings edited_unit drop_in other_user config_file other_layout forgotten_store}; do
+  $part
+done
 say "$passed right, $failed wrong"
 [ "$failed" -eq 0 ]

@@ -21,6 +21,8 @@ Suggests: sqlite-libs
 %global use_source_date_epoch_as_buildtime 1
 %global clamp_mtime_to_source_date_epoch 1
 %global first_installation /run/etcd-first-installation
+%global unit /usr/lib/systemd/system/etcd.service
+%global own_unit /etc/systemd/system/etcd.service
 
 %description
 etcd keeps the settings and the state that the machines of a cluster share, and
@@ -31,12 +33,24 @@ and data of the etcd in Go. It takes over that package's user, data and
 Also here: etcdctl, etcdutl, cfssl, cfssljson and cfssl-certinfo.
 
 %pre
+# Replacing a package of another layout, such as SUSE's, would take its settings away and restart the member without them.
+if [ ! -e /usr/lib/etcd/check-data ] && [ -e %{unit} ] && { [ ! -e /etc/etcd/etcd.conf ] || [ ! -e /usr/bin/etcd ]; }; then
+  echo "The installed etcd does not have Fedora's layout (/usr/bin/etcd and /etc/etcd/etcd.conf), so this package cannot replace it." >&2
+  echo "Install the tarball instead, and point ExecStart= of the present unit at its etcd: systemctl edit --full etcd" >&2
+  exit 1
+fi
 getent group etcd >/dev/null || groupadd --system etcd || exit
 getent passwd etcd >/dev/null || useradd --system --gid etcd --home-dir /var/lib/etcd --shell /sbin/nologin etcd || exit
 # To rpm, replacing Go's etcd is an upgrade like any other.
 if [ ! -e /usr/lib/etcd/check-data ]; then mkdir -p %{first_installation}; fi
 
 %posttrans
+# The package does not own this directory, because rpm would take it from a member that runs as another user.
+if [ ! -e /var/lib/etcd ]; then install -d -m 0700 -o etcd -g etcd /var/lib/etcd; fi
+# An edited unit moves to where no package replaces it.
+if [ -e %{unit}.rpmnew ] && [ ! -e %{own_unit} ]; then
+  cp %{unit} %{own_unit} && mv %{unit}.rpmnew %{unit} && echo "Your edited unit is in %{own_unit}." >&2
+fi
 may_start=1
 if rmdir %{first_installation} 2>/dev/null && ! /usr/lib/etcd/check-data --fix >&2; then
   may_start=
@@ -57,6 +71,10 @@ if [ "$1" = 0 ]; then systemctl disable --now etcd.service 2>/dev/null; fi
 exit 0
 
 %postun
+# A removal or a downgrade renames an edited unit. Without it, the member could start on another data directory.
+if [ -n "$(find %{unit}.rpmsave -cmin -60 2>/dev/null)" ] && [ ! -e %{own_unit} ]; then
+  mv %{unit}.rpmsave %{own_unit} && echo "Your edited unit is in %{own_unit}." >&2
+fi
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 if [ "$1" != 0 ]; then exit 0; fi
 # rpm has renamed edited settings. A later installation would serve the same data without them, and so without TLS.
@@ -71,8 +89,7 @@ exit 0
 %dir /etc/etcd
 %config(noreplace) /etc/etcd/etcd.conf
 # Many guides put a member's flags into the packaged unit, so an edited one stays.
-%config(noreplace) /usr/lib/systemd/system/etcd.service
-%dir %attr(0700, etcd, etcd) /var/lib/etcd
+%config(noreplace) %{unit}
 /usr/bin/*
 /usr/lib/etcd
 /usr/share/bash-completion/completions/*

@@ -25,7 +25,7 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
         string format = @"[%{FILENAMES} %{FILEUSERNAME} %{FILEFLAGS:fflags}\n]", rpm = Directory.GetFiles(packages.Output, "*.rpm").Single();
         string[] files = RealTool.Run(RealTool.Require("rpm", "rpm"), ["-qp", "--queryformat", format, rpm]).Succeeded().Output.Split('\n');
         Assert.All(
-            ["/usr/bin/etcd root ", "/etc/etcd/etcd.conf root cn", "/usr/lib/systemd/system/etcd.service root cn", "/var/lib/etcd etcd "],
+            ["/usr/bin/etcd root ", "/etc/etcd/etcd.conf root cn", "/usr/lib/systemd/system/etcd.service root cn"],
             line => Assert.Contains(line, files));
     }
 

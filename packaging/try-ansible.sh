@@ -74,7 +74,11 @@ ansible_ssh_executable=$PWD/connect
 ansible_ssh_transfer_method=piped
 ansible_become=false
 ansible_python_interpreter=/usr/bin/python3
+etcd_files=["$PWD/encryption.key"]
+etcd_init_flags=["--encryption-key", "file:/etc/etcd/encryption.key"]
+etcd_settings={"ETCD_AUDIT_LOG_MODE": "blocking-strict"}
 END
+  openssl rand -hex 32 >encryption.key
 }
 
 # The same programs under a higher version.
@@ -151,6 +155,8 @@ for name in a b c; do boot $name; done
 
 refuses 'No machine is a member' old.deb
 converge built old.deb -e etcd_new_cluster=true
+as_root c 'encryption status --wait' >run.log || fail "the members do not encrypt"
+on c 'grep -q blocking-strict /etc/etcd/etcd.conf' || fail "a setting is missing"
 as_root a 'client add app --prefix /app/ --out /root/app' >/dev/null
 cp -r a/root/app .
 write_forever & writer=$!

@@ -17,7 +17,7 @@
   any_errors_fatal: true
   tasks:
     - ansible.builtin.include_tasks: tasks/init.yml
-      when: etcd_members | length == 0 and etcd_new_cluster | default(false) | bool
+      when: etcd_members | length == 0 and etcd_may_found | bool
 
 - name: Check the members
   hosts: etcd

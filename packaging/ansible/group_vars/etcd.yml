@@ -4,6 +4,7 @@
 ansible_pipelining: true
 
 etcd_package_copy: /var/cache/etcd-package{{ etcd_package | splitext | last }}
-etcd_member_flags: "{{ ['--if-needed', '-w', 'json', '--name', inventory_hostname, '--address', etcd_address] + etcd_flags | default([]) }}"
+etcd_member_flags: "{{ ['-w', 'json', '--name', inventory_hostname, '--address', etcd_address] + etcd_flags | default([]) }}"
 etcd_ctl: sh -c '. /etc/etcd/etcdctl.env && exec etcdctl -w json "$@"' etcdctl
 etcd_retries: "{{ etcd_attempts | default(30) }}"
+etcd_may_found: "{{ etcd_new_cluster | default(false) | bool or etcd_restore_from is defined }}"

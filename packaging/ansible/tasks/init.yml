@@ -1,9 +1,13 @@
 - ansible.builtin.import_tasks: install.yml
 
+- ansible.builtin.import_tasks: prepare.yml
+
 # The command asks the service that the package has just started, which can be too slow on a busy machine.
 - name: Set up the first member
   ansible.builtin.command:
-    argv: "{{ ['etcd', 'init'] + etcd_member_flags + etcd_init_flags | default([]) }}"
+    argv: "{{ ['etcd', 'init'] + source + etcd_member_flags + etcd_init_flags | default([]) }}"
+  vars:
+    source: "{{ ['--from', etcd_restore_from] if etcd_restore_from is defined else ['--if-needed'] }}"
   register: etcd_setup
   changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed
   until: etcd_setup.rc == 0

@@ -1,5 +1,7 @@
 - ansible.builtin.import_tasks: install.yml
 
+- ansible.builtin.import_tasks: prepare.yml
+
 # If the cluster has a member of this name that is down, the join replaces it. If that member is running, there is no invitation.
 # no_log also hides errors, so the task after each secret one shows its standard error, which never has the token.
 - name: Invite the machine
@@ -19,7 +21,7 @@
 
 - name: Join the cluster
   ansible.builtin.command:
-    argv: "{{ ['etcd', 'join', '--token-file', '-'] + etcd_member_flags }}"
+    argv: "{{ ['etcd', 'join', '--if-needed', '--token-file', '-'] + etcd_member_flags }}"
     stdin: "{{ (etcd_invitation.stdout | from_json).token }}"
   register: etcd_setup
   changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed

@@ -1,7 +1,16 @@
-- name: Check that the member can start
-  ansible.builtin.fail:
-    msg: "{{ etcd_setup.stderr }}"
-  when: etcd_setup.rc != 0 or not (etcd_setup.stdout | from_json).ready
+# A member that has run before goes on without its archive, and ok-to-stop checks whether it could start again.
+- name: Stop if a new member cannot start
+  when: etcd_stage.stdout != 'running' and (etcd_setup.rc != 0 or not (etcd_setup.stdout | from_json).ready)
+  block:
+    - name: Keep a reboot from starting it
+      ansible.builtin.systemd:
+        name: etcd
+        enabled: false
+      when: etcd_setup.rc == 0
+
+    - name: Say why
+      ansible.builtin.fail:
+        msg: "{{ etcd_setup.stderr }}"
 
 - name: Start the member
   ansible.builtin.systemd:

@@ -34,9 +34,9 @@
 - name: Create a cluster only on request
   ansible.builtin.fail:
     msg: >-
-      No machine is a member. To create an empty cluster, add -e etcd_new_cluster=true. If the cluster was lost, run
-      `etcd init --from BACKUP` on one machine, and repeat this playbook.
-  when: etcd_members | length == 0 and not etcd_new_cluster | default(false) | bool
+      No machine is a member. To create an empty cluster, add -e etcd_new_cluster=true. If the cluster was lost, add
+      -e etcd_restore_from=ARCHIVE_URL.
+  when: etcd_members | length == 0 and not etcd_may_found | bool
 
 - name: Start no second cluster
   ansible.builtin.fail:

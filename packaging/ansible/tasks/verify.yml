@@ -9,10 +9,10 @@
 # Without a token, this command can neither create nor join a cluster.
 - name: Confirm that the machine is the member that the inventory describes
   ansible.builtin.command:
-    argv: "{{ ['etcd', 'join'] + etcd_member_flags }}"
+    argv: "{{ ['etcd', 'join', '--if-needed'] + etcd_member_flags }}"
   register: etcd_setup
   changed_when: false
-  until: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).ready
+  until: etcd_setup.rc == 0
   retries: 5
   delay: 2
 

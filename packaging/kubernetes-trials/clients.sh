@@ -122,3 +122,22 @@ try_gitops() {
   await is_healthy
   members=app-locks await has_voters 1
 }
+
+# call_json PATH BODY [CURL-FLAG…]
+call_json() { curl --silent --fail --max-time 5 --data "$2" "${@:3}" "http://etcd-http.etcd.svc.cluster.local:2379/v3/$1"; }
+
+# APISIX does not log in again when its token is rejected. The Secret and the values are those of the manual.
+try_kept_token() {
+  local page=${docs:?}/deploy/kubernetes-clients.md token
+  grep '^openssl ecparam' "$page" | sh >/dev/null
+  grep -A 2 '^flags: {auth-token' "$page" >tokens.yaml
+  kubectl create secret generic login --from-literal password=secret >/dev/null
+  begin_release --values tokens.yaml --set plainHttp=true,clients.shop.passwordSecret=login
+  await is_healthy
+  token=$(call_json auth/authenticate '{"name": "shop", "password": "secret"}' | jq -r .token)
+  kubectl rollout restart statefulset/etcd >/dev/null
+  await has_voters 3
+  for _ in {1..18}; do
+    call_json kv/range "{\"key\": \"$(printf /shop/x | base64)\"}" -H "Authorization: $token" >/dev/null || fail "the token is rejected"
+  done
+}

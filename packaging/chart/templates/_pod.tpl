@@ -8,7 +8,9 @@ securityContext:
   {{- toYaml $security | nindent 2 }}
 {{- $pullSecrets := list }}
 {{- range list .Values.image.pullSecrets .Values.imagePullSecrets (.Values.global).imagePullSecrets }}
-{{- range . }}{{ $pullSecrets = append $pullSecrets (kindIs "string" . | ternary (dict "name" .) .) }}{{ end }}
+{{- range kindIs "slice" . | ternary . (list .) | compact }}
+{{- $pullSecrets = append $pullSecrets (kindIs "string" . | ternary (dict "name" .) .) }}
+{{- end }}
 {{- end }}
 {{- $passed := pick .Values "priorityClassName" "nodeSelector" "tolerations" | merge (dict "imagePullSecrets" (uniq $pullSecrets)) }}
 {{- range $key, $value := $passed }}

@@ -1,6 +1,9 @@
 {{- $name := include "etcd.name" . }}
 {{- $service := .Values.service | default dict }}
 {{- $passwordPorts := include "etcd.passwordPorts" . | fromYaml }}
+{{- if eq (include "etcd.port" .) (toString $passwordPorts.https) }}
+{{- fail "service.port is the port of the clients with a password; choose another" }}
+{{- end }}
 {{- if and $service.nodePort (eq ($service.type | default "ClusterIP") "ClusterIP") }}
 {{- fail "service.nodePort needs service.type=NodePort or LoadBalancer" }}
 {{- end -}}

@@ -68,9 +68,12 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         }
     }
 
-    private bool IsSet(string flag, string value) => folder.Settings.Values.GetValueOrDefault(flag, "") is var present
-        && (present == value || (flag == "certificate-lifetime" && GoDuration.TryParse(present, out TimeSpan time)
-            && GoDuration.Format(time) == value));
+    private bool IsSet(string flag, string value) => (flag, folder.Settings.Values.GetValueOrDefault(flag, "")) switch
+    {
+        ("certificate-lifetime", var present) => GoDuration.TryParse(present, out TimeSpan time) && GoDuration.Format(time) == value,
+        ("other-names", var present) => present.Split(',').ToHashSet(StringComparer.Ordinal).SetEquals(value.Split(',')),
+        (_, var present) => present == value,
+    };
 
     private void CheckData()
     {

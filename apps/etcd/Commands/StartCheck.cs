@@ -66,7 +66,14 @@ internal static class StartCheck
         }
         string probe = $"check-{Guid.NewGuid():N}";
         await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
-        await store.DeleteAsync([probe], cancellationToken);
+        try
+        {
+            await store.ReadAsync(probe, mostBytes: 1, cancellationToken);
+        }
+        finally
+        {
+            await store.DeleteAsync([probe], cancellationToken);
+        }
     }
 
     /// <summary>Collects the warnings that the member would log at its start.</summary>

@@ -56,26 +56,33 @@ internal static class InvitationCommands
         IList<IssuedInvitation> withdrawn = await ExplainAsync(client.Cluster.WithdrawInvitationsAsync(name, invocation.Interrupted));
         invocation.Terminal.Out.WriteLine(withdrawn.Count > 0
             ? $"Withdrew {Plural.Of(withdrawn.Count, "invitation")} for {name}"
-            : $"There is no open invitation for {name}. If its token was used, `etcdctl member list` shows the member.");
+            : $"There is no open invitation for {name}. If its token was used, `etcdctl member list` shows the member. "
+                + "A token that a release up to sharp.4 has made is not recorded, and works until it expires.");
         invocation.Report(json => Write(json.Member("changed", withdrawn.Count > 0), withdrawn));
-        bool[] ignores = await Task.WhenAll(members.Select(member => IgnoresWithdrawalsAsync(invocation, member)));
-        if (members.Where((_, i) => ignores[i]).Select(static member => member.Name).ToArray() is [_, ..] earlier)
+        bool?[] knows = await Task.WhenAll(members.Select(member => KnowsWithdrawalsAsync(invocation, member)));
+        foreach (Member silent in members.Where((_, i) => knows[i] is null))
+        {
+            invocation.Terminal.Error.WriteLine(
+                $"warning: {silent.Name} does not respond. If it runs a release up to sharp.4, it accepts a withdrawn token.");
+        }
+        if (members.Where((_, i) => knows[i] == false).Select(static member => member.Name).ToArray() is [_, ..] earlier)
         {
             throw new ExitException(
                 ExitCode.Error,
                 $"these members do not know of withdrawals, and may accept a token until it expires: {string.Join(", ", earlier)}; "
-                    + "upgrade them");
+                    + "upgrade them. Tokens that they have made cannot be withdrawn: wait until those expire");
         }
     }
 
-    private static async Task<bool> IgnoresWithdrawalsAsync(Invocation invocation, Member member)
+    /// <returns>Null if it does not respond.</returns>
+    private static async Task<bool?> KnowsWithdrawalsAsync(Invocation invocation, Member member)
     {
         if (member.ClientURLs.Count == 0)
-            return false;
+            return true;
         using EtcdClient client =
             (invocation.Settings! with { Endpoints = [member.ClientURLs[0]], IsLogging = false }).Create(invocation.Terminal);
         return await SideQuestion.AskAsync(
-            async token => await client.Cluster.ListInvitationsAsync(token) is not null, invocation.Interrupted) == false;
+            async token => await client.Cluster.ListInvitationsAsync(token) is not null, invocation.Interrupted);
     }
 
     private static void Write(JsonResult json, IList<IssuedInvitation> invitations) => json.Objects("invitations", invitations, each =>

@@ -63,6 +63,11 @@ public sealed class SecurityTests
     }
 
     [Fact]
+    public void PasswordPorts_AreClosedByTheChartsValues() => Assert.Contains(
+        "passwordSecret", Item(With(static r => r.Client.RequiresCertificate = false), "client-cert-auth").Observations[0].Fix?.Advice,
+        StringComparison.Ordinal);
+
+    [Fact]
     public void PostQuantum_EarlierRelease_IsNotChecked() =>
         Assert.Equal(Outcome.NotChecked, Item(With(static r => r.Client.ClearAcceptsPostQuantum()), "post-quantum").Outcome);
 

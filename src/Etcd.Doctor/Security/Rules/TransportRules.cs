@@ -10,6 +10,9 @@ internal static class TransportRules
     private const string StrongSuites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"
         + "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
 
+    private static readonly Fix s_closePasswordPorts =
+        new("let the clients use their certificates, and remove plainHttp and each passwordSecret from the chart's values");
+
     public static IEnumerable<Rule> All =>
     [
         new("client-tls", "Clients are served with a certificate", ["CIS 2.1", "V-242427", "V-242428"], static c => HasTls(c, Side.Client)),
@@ -62,6 +65,8 @@ internal static class TransportRules
             report => side.Of(report) switch
             {
                 var tls when !ServesTls(tls) => Failed($"no {side.Name} listener uses TLS", Fixes.AddTls(cluster)),
+                _ when side == Side.Client && HasPasswordPorts(report) =>
+                    Failed("its ports for passwords ask for no certificate", s_closePasswordPorts),
                 { RequiresCertificate: false } => Failed("callers are not asked for a certificate", Fixes.AddTls(cluster)),
                 { ClientCertAuth: false } => Failed(
                     $"{flag} is not set; only {side.Flag("trusted-ca-file")} makes it ask for certificates",
@@ -115,9 +120,15 @@ internal static class TransportRules
             ? Failed($"it is listed at {string.Join(", ", plain.Select(static one => one.Url))}", Fixes.AddTls(cluster))
             : NotChecked("listeners that the cluster does not list cannot be seen"));
 
+    /// <summary>Only those ports admit callers without a certificate in spite of <c>--client-cert-auth</c>.</summary>
+    private static bool HasPasswordPorts(SecurityFactsResponse report) =>
+        report.Client is { ClientCertAuth: true, RequiresCertificate: false } && ServesTls(report.Client);
+
     /// <summary>A plain listener beside one with TLS can simply go, unless it is advertised.</summary>
     private static Fix RemovePlainText(Inspection cluster, SecurityFactsResponse report)
     {
+        if (HasPasswordPorts(report))
+            return s_closePasswordPorts;
         MemberFacts member = cluster.Facts.Members.First(one => ReferenceEquals(one.Report, report)).Member;
         if (!ServesTls(report.Client) || report.Peer.ListenUrls.Concat(member.ClientUrls).Any(IsPlainText) || report.HasHttpListeners)
             return Fixes.AddTls(cluster);

@@ -42,7 +42,7 @@ export function ClientCertificates({ now }: { now: number }) {
   return (
     <section aria-labelledby="clients">
       <h2 id="clients">Certificates of clients</h2>
-      <Table columns={['Client', 'Ends', 'Last used from', 'Key']}>
+      <Table columns={['Client', 'Ends', 'Used from', 'Key']}>
         {found.rows.map(({ name, key, seen }) => (
           <tr key={name + key}>
             <td>{name}</td>

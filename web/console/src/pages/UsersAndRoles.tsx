@@ -63,7 +63,7 @@ function Roles({ access, onEdit }: TableProps) {
           <tr key={name}>
             <th scope="row">{name}</th>
             <td>{holdersOf(name).join(', ') || <span class="faint">none</span>}</td>
-            <td><Rights access={access} roles={[name]} /></td>
+            <td>{name === 'etcd:certificates' ? 'stores the list of certified keys' : <Rights access={access} roles={[name]} />}</td>
             {onEdit && <td>{name === 'root' ? 'built in' : <EditButton subject={{ kind: 'role', name }} onEdit={onEdit} />}</td>}
           </tr>
         ))}

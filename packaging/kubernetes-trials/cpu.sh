@@ -22,7 +22,7 @@ names_cpu() {
 }
 
 try_cpu_limit() {
-  local pod leader follower before changes began is_named=true
+  local pod leader follower before began is_named=true
   begin_release
   serve load keep_load
   for pod in etcd-{0,1,2}; do if leads "$pod"; then leader=$pod; else follower=$pod; fi; done
@@ -37,9 +37,6 @@ try_cpu_limit() {
   for pod in etcd-{0,1,2}; do limit_cpu "$pod" 50; done
   before=$(count_leaders)
   sleep 60
-  # Under equal limits the leader is throttled most, because it works most. Each stays twice as long as the last, from 2 s on.
-  changes=$(($(count_leaders) - before))
-  say "  equally limited pods have changed their leader $changes times in a minute"
-  [ $changes -le 5 ] || fail "the leadership flaps"
+  [ "$(count_leaders)" = "$before" ] || fail "equally limited pods have changed their leader"
   $is_named || fail "doctor does not name the CPU of the limited pod"
 }

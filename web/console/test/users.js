@@ -64,6 +64,7 @@ await part('security: a failed list of users is not a lack of rights', {}, async
   await page.route('**/v3/auth/user/list', (route) => route.fulfill({ status: 503, json: { message: 'etcdserver: request timed out' } }));
   await open(page, 'security', server);
   await logIn(page, 'root');
+  await page.getByRole('heading', { name: /\d+ passed/ }).waitFor();
   await page.getByText('etcdserver: request timed out').waitFor();
 });
 

@@ -2,7 +2,6 @@ import type { Cluster } from '../cluster';
 import { Expiry } from '../parts/Expiry';
 import { NeedsLeader } from '../parts/NeedsLeader';
 import { Table } from '../parts/Table';
-import { ClientCertificates } from './ClientCertificates';
 import { SecurityCheck } from './SecurityCheck';
 import { UsersAndRoles } from './UsersAndRoles';
 
@@ -14,8 +13,7 @@ export function Security({ cluster, query }: { cluster: Cluster | null; query: U
       </div>
       <SecurityCheck />
       <NeedsLeader cluster={cluster} what="Users and roles">
-        <UsersAndRoles query={query} />
-        {cluster && <ClientCertificates now={cluster.at} />}
+        <UsersAndRoles query={query} now={cluster?.at} />
       </NeedsLeader>
       {cluster && <Certificates cluster={cluster} />}
     </>
@@ -25,8 +23,8 @@ export function Security({ cluster, query }: { cluster: Cluster | null; query: U
 const uses: Record<string, string> = {
   'client own': 'member, for clients',
   'peer own': 'member, for other members',
-  'client ca': 'CA of clients',
-  'peer ca': 'CA of members',
+  'client ca': 'CA, trusted at the client port',
+  'peer ca': 'CA, trusted at the peer port',
   'client caller': 'caller',
   'peer caller': 'calling member',
 };

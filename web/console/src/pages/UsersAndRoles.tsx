@@ -8,6 +8,7 @@ import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 import { go, href } from '../router';
 import { AccessEditor, type Subject } from './access/AccessEditor';
+import { ClientCertificates } from './ClientCertificates';
 
 interface TableProps {
   access: Access;
@@ -15,7 +16,7 @@ interface TableProps {
   onEdit?: (subject: Subject) => void;
 }
 
-export function UsersAndRoles({ query }: { query: URLSearchParams }) {
+export function UsersAndRoles({ query, now }: { query: URLSearchParams; now?: number }) {
   const { found: access, problem, again } = useReading(readAccess);
   const [subject, setSubject] = useState<Subject | null>(null);
   const mayChange = useChanges();
@@ -29,6 +30,7 @@ export function UsersAndRoles({ query }: { query: URLSearchParams }) {
       )}
       {(access.users.length > 0 || onEdit) && <Users access={access} onEdit={onEdit} />}
       {(access.roles.size > 0 || onEdit) && <Roles access={access} onEdit={onEdit} />}
+      {now && <ClientCertificates access={access} now={now} />}
       {subject && onEdit && <AccessEditor access={access} subject={subject} onSubject={setSubject} onChange={again} />}
     </>
   );

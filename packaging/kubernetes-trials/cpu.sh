@@ -30,7 +30,7 @@ try_cpu_limit() {
   limit_cpu "$leader" 50
   patience=60 await follows "$leader"
   say "  the limited leader has handed over after $((SECONDS - began)) s"
-  kubectl logs "$leader" | grep 'transferring leadership' >&2
+  kubectl logs "$leader" | grep 'transferring leadership.*CPU limit' >&2 || fail "the leader's log does not name its CPU limit"
   patience=60 await names_cpu "$follower" "$leader" || is_named=false
   cat await.log >&2
 

@@ -7,6 +7,7 @@ using Etcd.Enrollment;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
+using Etcd.Foundation.Diagnostics;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -50,7 +51,13 @@ internal sealed class ServerPorts(
         Lifetime lifetime = run.Lifetime;
         StartReport.Write(options, setup, log);
         Keyring keys = EncryptionSetup.OpenKeys(options, log);
-        setup = setup with { Keys = keys, HeapBytes = HeapLimit.Apply(options), ClientToolFlags = options.ClientToolFlags };
+        setup = setup with
+        {
+            Keys = keys,
+            HeapBytes = HeapLimit.Apply(options),
+            ReadCpuLimit = static () => CpuLimit.Read(),
+            ClientToolFlags = options.ClientToolFlags,
+        };
         if (options.MemoryLock)
             LockMemory();
         LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;

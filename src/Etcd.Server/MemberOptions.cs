@@ -1,5 +1,6 @@
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Foundation.Diagnostics;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
@@ -161,6 +162,9 @@ public sealed record MemberOptions
     /// fills up long before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
     /// <remarks>A small heap lowers it. Called for each entry, from several threads: it must be cheap and take no lock.</remarks>
     public Func<long> LogBudget { get; set; } = static () => 4L << 30;
+
+    /// <summary>Reads the CPU limit of the member's process; null if it has none.</summary>
+    public Func<CpuLimit?> ReadCpuLimit { get; set; } = static () => null;
 
     /// <summary>What <see cref="IMember.Memory"/> has to give at the start.</summary>
     public long HeapBytes { get; set; } = MemoryAccountant.Unlimited;

@@ -62,15 +62,18 @@ public sealed class ReportedProblemTests
         Clusters.WithMetrics(Problem("link", "service", "warning") + "etcd_health_problem_delay_seconds{summary=\"is broken\"} 0.25\n")
             .OnlyFinding().What);
 
-    [Fact]
-    public void SlowDisk_OnABusyMachine_IsNotBlamedOnTheCpu()
+    [Theory]
+    [InlineData("0.9", null, "cpu")]
+    [InlineData("0.9", "disk-delay", "disk")]
+    [InlineData("0", "cpu-delay", "cpu")]
+    public void SlowSyncs_AreBlamedOnThePartThatTheMemberNames(string pressure, string? reported, string blamed)
     {
         const string Syncs = "etcd_disk_wal_fsync_duration_seconds";
-        string metrics = $"etcd_server_cpu_pressure_ratio 0.9\n{Syncs}_count 500\n{Syncs}_bucket{{le=\"0.256\"}} 0\n"
-            + $"{Syncs}_bucket{{le=\"0.512\"}} 500\n{Syncs}_bucket{{le=\"+Inf\"}} 500\n";
+        string metrics = $"etcd_server_cpu_pressure_ratio {pressure}\n{Syncs}_count 500\n{Syncs}_bucket{{le=\"0.256\"}} 0\n"
+            + $"{Syncs}_bucket{{le=\"0.512\"}} 500\n{Syncs}_bucket{{le=\"+Inf\"}} 500\n"
+            + (reported is null ? "" : Problem(reported, "service", "warning"));
 
-        Assert.Equal("cpu", Clusters.WithMetrics(metrics).OnlyFinding().Check);
-        Assert.Equal("disk", Clusters.WithMetrics(metrics + Problem("disk-delay", "service", "warning")).OnlyFinding().Check);
+        Assert.Equal(blamed, Clusters.WithMetrics(metrics).OnlyFinding().Check);
     }
 
     [Fact]

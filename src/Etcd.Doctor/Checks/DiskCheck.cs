@@ -47,18 +47,21 @@ internal static class DiskCheck
             }
             else if (member.Metrics.Sum(LogSyncs) - (member.Earlier?.Sum(LogSyncs) ?? 0) >= FewestSyncs && member.SlowestSyncs is > SlowSeconds and var seconds)
             {
-                yield return SlowSyncs(member, seconds);
+                // A CPU limit leaves the machine idle, so only the member's own report can name it.
+                if (member.IsShortOfCpu || !Reports(member, "cpu-delay") || Reports(member, "disk-delay"))
+                    yield return SlowSyncs(member, seconds);
             }
         }
     }
+
+    private static bool Reports(MemberFacts member, string check) => member.Problems.Any(reported => reported.Check == check);
 
     /// <summary>A sync is timed by the member, so the wait for a CPU after it counts, too.</summary>
     private static Finding SlowSyncs(MemberFacts member, double seconds)
     {
         string symptom = $"one sync of the log in a hundred takes {seconds * 1000:0} ms or more";
         // A busy machine does not explain it if the member itself finds only its disk slow.
-        bool Reports(string check) => member.Problems.Any(reported => reported.Check == check);
-        bool isCpu = member.IsShortOfCpu && (Reports("cpu-delay") || !Reports("disk-delay"));
+        bool isCpu = member.IsShortOfCpu && (Reports(member, "cpu-delay") || !Reports(member, "disk-delay"));
         (string check, string what, string cure) = isCpu
             ? ("cpu", $"member {member.Title} is short of CPU: tasks on its machine wait for one {member.CpuPressure * 100:0} % of the time, and {symptom}",
                 "systemctl set-property etcd CPUWeight=1000; top -b -n 1 | head -n 15")

@@ -21,6 +21,8 @@ internal static class FitnessJson
             json.WriteBoolean("mayLead", fitness.MayLead);
             json.WriteNumber("disk", (long)fitness.Disk.TotalMicroseconds);
             json.WriteNumber("cpu", (long)fitness.Cpu.TotalMicroseconds);
+            if (fitness.Millicores is { } limit)
+                json.WriteNumber("millicores", limit);
             json.WriteStartObject("roundTrips");
             foreach ((ulong id, TimeSpan time) in fitness.RoundTrips)
                 json.WriteNumber($"{id:x}", (long)time.TotalMicroseconds);
@@ -43,7 +45,10 @@ internal static class FitnessJson
         }
         return new Fitness(
             Require(json, "priority").GetInt32(), Require(json, "mayLead").GetBoolean(), ReadTime(Require(json, "disk")),
-            ReadTime(Require(json, "cpu")), roundTrips);
+            ReadTime(Require(json, "cpu")), roundTrips)
+        {
+            Millicores = json.TryGetProperty("millicores", out JsonElement limit) ? limit.GetInt64() : null,
+        };
     }
 
     private static JsonElement Require(JsonElement json, string name) =>

@@ -8,6 +8,12 @@ namespace Etcd.Server.Choosing;
 /// <param name="RoundTrips">To each other member that it reaches.</param>
 public sealed record Fitness(int Priority, bool MayLead, TimeSpan Disk, TimeSpan Cpu, IReadOnlyDictionary<ulong, TimeSpan> RoundTrips)
 {
+    /// <summary>Its CPU limit; null if it has none.</summary>
+    public long? Millicores { get; init; }
+
+    /// <summary>That limit explains its delays. This is not sent, because it matters only for the leader.</summary>
+    internal bool IsThrottled { get; init; }
+
     /// <summary>False if the leader has assumed these figures. Such a member, as the leader, would not serve one that is ahead of
     /// its disk.</summary>
     internal bool IsReported { get; init; } = true;

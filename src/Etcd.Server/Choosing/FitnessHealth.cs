@@ -8,6 +8,8 @@ namespace Etcd.Server.Choosing;
 /// <remarks>Every member reports its own disk and CPU. Only the leader's survey shows the links.</remarks>
 internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vitals, MemberOptions options, TimeProvider clock)
 {
+    private const string ShortOfCpu = "is short of CPU";
+
     /// <summary>A link is reported when every survey of this time has found it so.</summary>
     private static readonly TimeSpan s_linkEvidence = TimeSpan.FromSeconds(4);
 
@@ -37,6 +39,8 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
     {
         if (vitals.LastingDisk is var delay && delay <= 2 * LeaderRule.Tolerance(options))
             yield break;
+        if (vitals.MeasureCpuLimit().IsThrottled)
+            yield break;
         yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
         {
             Cause = $"a write waits {Milliseconds(delay)} for it",
@@ -47,14 +51,26 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
 
     private IEnumerable<HealthProblem> FindStarvedCpu()
     {
-        if (vitals.LastingPause is var pause && pause <= 3 * LeaderRule.Tolerance(options))
-            yield break;
-        yield return new HealthProblem(HealthLevel.Warning, "is short of CPU")
+        (TimeSpan pause, TimeSpan disk, TimeSpan tolerance) = (vitals.LastingPause, vitals.LastingDisk, LeaderRule.Tolerance(options));
+        TimeSpan delay = pause > disk ? pause : disk;
+        if (vitals.MeasureCpuLimit() is (var millicores, IsThrottled: true) && delay > tolerance)
         {
-            Cause = $"its process stands still for {Milliseconds(pause)} about once a second or more often",
-            Delay = pause,
-            Fix = "raise its CPU limit, or move other work off its machine",
-        };
+            yield return new HealthProblem(HealthLevel.Warning, ShortOfCpu)
+            {
+                Cause = $"it is throttled at its CPU limit of {millicores}m, which delays a write by {Milliseconds(delay)}",
+                Delay = delay,
+                Fix = "raise or remove the CPU limit of its container or service",
+            };
+        }
+        else if (pause > 3 * tolerance)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, ShortOfCpu)
+            {
+                Cause = $"its process stands still for {Milliseconds(pause)} about once a second or more often",
+                Delay = pause,
+                Fix = "raise its CPU limit, or move other work off its machine",
+            };
+        }
     }
 
     private IEnumerable<HealthProblem> FindBadLinks() => _links is var links && view.IsLeader && links.Term == view.Term

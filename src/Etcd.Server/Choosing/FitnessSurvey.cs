@@ -42,7 +42,7 @@ internal sealed class FitnessSurvey
         var reports = reached.Zip(responses).Where(static each => each.Second is not null)
             .ToDictionary(static each => each.First.Id, static each => each.Second!);
         reports[_memberId] = WithHeardMembers(own, cluster);
-        return new LeaderRule(cluster, reports, _options);
+        return new LeaderRule(cluster, _memberId, reports, _options);
     }
 
     /// <summary>Finds the successors of a leader that has to go, the best first.</summary>

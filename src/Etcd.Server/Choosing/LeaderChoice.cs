@@ -59,6 +59,7 @@ internal sealed class LeaderChoice(
     {
         Advantage.Reach => "another member reaches more members than this one",
         Advantage.Priority => "another member has a higher --leader-priority",
+        _ when own.Fitness.IsThrottled => "this member is throttled by a lower CPU limit than another has",
         _ when own.Link > own.Fitness.OwnDelay => "this member is much farther from a quorum than another",
         _ when 2 * own.Fitness.Cpu >= own.Fitness.Disk => "this member gets much less CPU than the others",
         _ => "this member's disk is much slower than those of the others",

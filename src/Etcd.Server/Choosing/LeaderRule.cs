@@ -38,10 +38,12 @@ internal sealed class LeaderRule
     private readonly TimeSpan _electionTimeout;
 
     /// <param name="reports">Of the members that have responded.</param>
-    public LeaderRule(ClusterView cluster, IReadOnlyDictionary<ulong, Fitness> reports, MemberOptions options)
+    public LeaderRule(ClusterView cluster, ulong leaderId, IReadOnlyDictionary<ulong, Fitness> reports, MemberOptions options)
     {
         (_cluster, _reports, _electionTimeout) = (cluster, reports, options.ElectionTimeout);
         Standing[] voters = [.. cluster.Voters.Where(voter => reports.ContainsKey(voter.Id)).Select(voter => Measure(voter.Id))];
+        if (voters.FirstOrDefault(voter => voter.Id == leaderId) is { Fitness.IsThrottled: true } leader)
+            voters = [.. voters.Select(voter => WithLoadOf(leader, voter))];
         TimeSpan best = voters.OrderByDescending(static voter => voter.Reach).ThenBy(static voter => voter.Delay)
             .Select(static voter => voter.Delay).FirstOrDefault();
         Ranking =
@@ -69,6 +71,10 @@ internal sealed class LeaderRule
     /// <summary>A delay up to this never counts as sickness.</summary>
     public static TimeSpan Tolerance(MemberOptions options) =>
         options.HeartbeatInterval / 2 > s_leastTolerance ? options.HeartbeatInterval / 2 : s_leastTolerance;
+
+    /// <summary>The leader's work moves with the leadership. A voter whose CPU limit is no higher would be throttled as much.</summary>
+    private static Standing WithLoadOf(Standing leader, Standing voter) =>
+        voter.Fitness.Millicores <= leader.Fitness.Millicores && voter.Delay < leader.Delay ? voter with { Delay = leader.Delay } : voter;
 
     private Standing Measure(ulong id)
     {

@@ -29,7 +29,12 @@ internal sealed class OwnFitness(
         TimeSpan?[] times = await Task.WhenAll(others.Select(MeasureRoundTripAsync));
         var roundTrips = others.Zip(times).Where(static each => each.Second is not null)
             .ToDictionary(static each => each.First.Id, static each => each.Second!.Value);
-        return new Fitness(options.LeaderPriority, mayLead(), vitals.Disk, vitals.Cpu, roundTrips);
+        (long? millicores, bool isThrottled) = vitals.MeasureCpuLimit();
+        return new Fitness(options.LeaderPriority, mayLead(), vitals.Disk, vitals.Cpu, roundTrips)
+        {
+            Millicores = millicores,
+            IsThrottled = isThrottled,
+        };
     }
 
     /// <summary>A slow ping is repeated, because it may have had to open a connection.</summary>

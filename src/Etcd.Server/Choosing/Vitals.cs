@@ -19,6 +19,7 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, Func<Time
     private readonly Queue<long> _openAppends = new();
     private readonly Queue<(long At, TimeSpan Lateness)> _lateTicks = new();
     private readonly RecentTimes _saves = new(clock), _commits = new(clock);
+    private readonly Throttling _throttling = new(options.ReadCpuLimit, clock);
     private long? _lastTick;
     private (ulong Index, long Began) _timedEntry;
 
@@ -76,6 +77,13 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, Func<Time
     private TimeSpan LongStall => Longer(
         stalls.Longest is var stall && stall > 2 * options.ElectionTimeout ? stall : TimeSpan.Zero,
         databaseCommit() is var commit && commit > options.RequestTimeout ? commit : TimeSpan.Zero);
+
+    /// <summary>Reads the CPU limit, and finds whether it explains this member's delays. It never explains a disk that hangs.</summary>
+    public (long? Millicores, bool IsThrottled) MeasureCpuLimit()
+    {
+        (long? millicores, bool isThrottled) = _throttling.Measure();
+        return (millicores, isThrottled && Disk <= 2 * options.ElectionTimeout);
+    }
 
     public void Saving()
     {

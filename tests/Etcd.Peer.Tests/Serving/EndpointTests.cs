@@ -196,7 +196,10 @@ public sealed class EndpointTests : IAsyncLifetime
     {
         var sent = new Server.Choosing.Fitness(
             -3, MayLead: true, TimeSpan.FromMilliseconds(200), TimeSpan.FromMicroseconds(7),
-            new Dictionary<ulong, TimeSpan> { [ulong.MaxValue] = TimeSpan.FromMilliseconds(80) });
+            new Dictionary<ulong, TimeSpan> { [ulong.MaxValue] = TimeSpan.FromMilliseconds(80) })
+        {
+            Millicores = 250,
+        };
         _node.Answers.Fitness = sent;
         using var calls = new PeerCalls(TestNode.QuickOptions);
         using var withoutRoute = new SilentPeer("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");

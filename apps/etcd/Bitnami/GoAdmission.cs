@@ -21,8 +21,9 @@ internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variab
     public async Task BecomeVoterAsync(Server.IMember member, CancellationToken stopping)
     {
         string? logged = null;
-        while (_own.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true }
-            && !_own.Autopilot.StandbyLearners.Contains(_own.Name))
+        // A new learner may not have published its name yet.
+        while (_own.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true } learner
+            && !_own.Autopilot.IsStandby(learner with { Name = _own.Name }))
         {
             try
             {

@@ -105,5 +105,6 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         voter.Problems.FirstOrDefault(static reported => reported.Check is "disk-delay" or "cpu-delay")?.Problem.Summary;
 
     /// <summary>A member that does not serve its metrics at its client URL gets the benefit of the doubt.</summary>
-    private static bool Reaches(MemberFacts from, MemberFacts to) => from.Id == to.Id || from.Connections.Count == 0 || from.IsConnectedTo(to.Id);
+    private static bool Reaches(MemberFacts from, MemberFacts to) =>
+        from.Id == to.Id || from.Connections.Count == 0 || from.IsConnectedTo(to.Id);
 }

@@ -21,6 +21,9 @@ internal sealed class CheckpointSaver(StateDirectory state, IExecutor executor, 
     /// <summary>Returns when the checkpoint is saved, or earlier if the disk is slow. It replaces a checkpoint that still waits.</summary>
     public void Save(byte[] checkpoint)
     {
+        // An unexpected exception of a slow save reaches the caller here, as that of a quick one does below.
+        if (_saving.IsFaulted)
+            Flush();
         lock (_lock)
         {
             _next = checkpoint;

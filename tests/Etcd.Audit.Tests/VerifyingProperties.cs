@@ -99,6 +99,7 @@ public sealed partial class VerifyingProperties
         AuditLine[] kept = [bench.Log.LastCheckpoint!];
         Assert.Contains("the start of this file was removed", ProblemOf(lines[2..]), StringComparison.Ordinal);
         Assert.Contains("was cut off", ProblemOf(lines[..2]), StringComparison.Ordinal);
+        Assert.Equal(isNewChain, ProblemOf(lines[..2]).Contains("a new member with the same name", StringComparison.Ordinal));
 
         string ProblemOf(List<string> rest) => Assert.Single(ChainVerifier.Verify([Bench.FileOf(rest)], [], kept).Problems);
     }

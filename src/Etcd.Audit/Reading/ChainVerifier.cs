@@ -67,9 +67,13 @@ public sealed class ChainVerifier
         AuditLine[] absent = [.. keptOf.Where(chain => !_chains.ContainsKey(chain.Key)).Select(static chain => chain.Last())];
         foreach (AuditLine later in absent.Where(ContinuesAGivenLog))
         {
+            // A successor on the same machine appends to the same file, so its absence remains a problem.
+            string successor = Chains.Any(chain => chain.First.Text("memberId") == later.Text("memberId"))
+                ? ""
+                : ". That chain is of a new member with the same name; if it runs on another machine, give its log too";
             _findings.Problem(
                 $"{later.Text("member")} signed seq {later.Sequence} of chain {later.Chain} at {later.Text("time")}, which is in none of "
-                + "the files: the end of its log was cut off, or a later file was not given");
+                + $"the files: the end of its log was cut off, or a later file was not given{successor}");
         }
         string[] unusedKeys = [.. publicKeys.Except(Chains.Select(static one => one.First.PublicKey), StringComparer.OrdinalIgnoreCase)];
         // Without an empty file, these may be the logs of members that the caller has left out.

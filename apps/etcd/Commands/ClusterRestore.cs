@@ -31,6 +31,9 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     private RestoredCas? _cas;
     private ArchiveReservation? _reservation;
 
+    /// <summary>Null until <see cref="PrepareAsync"/> has built the data.</summary>
+    public RestoreReport? Result { get; private set; }
+
     private string ArchiveUrl => SettingOf(SharedSettings.ArchiveUrl) ?? "";
 
     private string Key => SettingOf(SharedSettings.Key) ?? "";
@@ -68,7 +71,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     /// <summary>Builds the member's data in a draft, and reserves the archive.</summary>
     public async Task<(ClusterAuthority, ClusterSettings)> PrepareAsync(string name)
     {
-        RestoreReport report = await _job!.PrepareAsync(run.Interrupted);
+        RestoreReport report = Result = await _job!.PrepareAsync(run.Interrupted);
         _progress.Hide();
         if (report.Data.Timelines is [.., var newest])
         {

@@ -77,7 +77,8 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
 
     private void CheckData()
     {
-        if (record.Stage == MemberStage.Rejoining || (record.Stage == MemberStage.Running && !folder.HasLog))
+        bool isEmpty = folder.LogFiles.All(static file => file.Length == 0);
+        if (record.Stage == MemberStage.Rejoining || (record.Stage == MemberStage.Running && isEmpty))
         {
             throw new JoinException(
                 $"{plan.Name} has been a member, and has lost its data in {folder.DataDirectory}",

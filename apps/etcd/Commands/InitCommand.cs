@@ -4,7 +4,9 @@ using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Hosting.Configuration;
 using Etcd.Networking.Sockets;
+using Etcd.Restoring;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
@@ -67,6 +69,8 @@ internal static class InitCommand
         // First, because the next step stops the package's unused service and moves its store aside.
         if (restore is not null)
             await restore.OpenAsync(self);
+        else if (run.Flags.IsOn(PlanFlags.IfNeeded))
+            await RejectUsedArchiveAsync(own, folder, run);
         // What an interrupted restore has left is moved aside.
         if (from is null || record is null)
             setup.CheckNoData();
@@ -85,8 +89,19 @@ internal static class InitCommand
         setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
         restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);
-        await setup.ReportChangeAsync(self.Id);
+        await setup.ReportChangeAsync(self.Id, restored: restore?.Result);
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
+    }
+
+    /// <summary>A script must not put an empty cluster in the place of a lost one. Without <c>--if-needed</c> the files are written all
+    /// the same, because an operator may want to fill them with <c>etcdutl restore</c>.</summary>
+    private static Task RejectUsedArchiveAsync(Dictionary<string, string> own, MemberFolder folder, CommandRun run)
+    {
+        const string Flag = SharedSettings.ArchiveUrl;
+        if ((own.GetValueOrDefault(Flag) ?? folder.Settings.Values.GetValueOrDefault(Flag)) is not { Length: > 0 } url)
+            return Task.CompletedTask;
+        LocalMember.UseVariables(folder.Settings.Values, run.Terminal);
+        return StartCheck.RejectUsedArchiveAsync(url, run.Interrupted);
     }
 
     /// <summary>A drill often runs beside the package's service, which has the default ports.</summary>

@@ -42,8 +42,12 @@ internal sealed class MemberFolder
     /// <summary>Empty unless the settings give the write-ahead log a folder of its own.</summary>
     public string WalDirectory => Settings.Values.GetValueOrDefault("wal-dir", "");
 
-    public bool HasLog => (WalDirectory.Length > 0 ? WalDirectory : Path.Combine(DataDirectory, "member", "wal")) is var log
-        && Directory.Exists(log) && Directory.EnumerateFiles(log, "*.wal").Any();
+    public bool HasLog => LogFiles.Any();
+
+    public IEnumerable<FileInfo> LogFiles =>
+        new DirectoryInfo(WalDirectory.Length > 0 ? WalDirectory : Path.Combine(DataDirectory, "member", "wal")) is { Exists: true } log
+            ? log.EnumerateFiles("*.wal")
+            : [];
 
     /// <summary>The file that the member is started with.</summary>
     public SettingsFile Settings => AllSettings[0];

@@ -6,6 +6,7 @@ using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
+using Etcd.Restoring.Job;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using static Etcd.Pki.Text.ShellWord;
@@ -126,7 +127,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
 
     /// <summary>Prints the result of a set-up. It says "Start it" only if <c>etcd check</c> finds nothing.</summary>
     /// <param name="known">What the command itself has found.</param>
-    public async Task ReportChangeAsync(ulong memberId, BootException? known = null)
+    public async Task ReportChangeAsync(ulong memberId, BootException? known = null, RestoreReport? restored = null)
     {
         string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
         string start = Folder.IsPackaged ? "systemctl enable --now etcd" : $"etcd{flag}";
@@ -140,7 +141,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
               etcd check{flag} && {start}
             """);
         run.Terminal.Out.WriteLine($"Act as root in this shell:\n  . {Quote(Folder.ClientFile)}");
-        Report(memberId, report, isChanged: true);
+        Report(memberId, report, isChanged: true, restored);
     }
 
     /// <summary>Ends a command with <c>--if-needed</c> on a machine that has been set up.</summary>
@@ -150,7 +151,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         await new FinishedSetup(plan, Folder, record).VerifyAsync(invitation, run.Interrupted);
         CheckReport report = await CheckAsync(known: null);
         run.Terminal.Out.Write($"Unchanged: {plan.Name} is already set up in {Folder.Root}.\n{report.WarningLines}{report.ProblemLines}");
-        Report(record.Id, report, isChanged: false);
+        Report(record.Id, report, isChanged: false, restored: null);
     }
 
     /// <summary>Only a warning: the name may be published later, or lead to this machine through address translation.</summary>
@@ -178,9 +179,14 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         return known is null ? report : report.WithProblems(known);
     }
 
-    private void Report(ulong memberId, CheckReport check, bool isChanged) => run.Report(json => check.WriteTo(
+    private void Report(ulong memberId, CheckReport check, bool isChanged, RestoreReport? restored) => run.Report(json =>
+    {
         json.Member("changed", isChanged).Member("name", plan.Name).Id("memberId", memberId).Member("clientUrl", Folder.ClientUrl)
-            .Member("peerUrl", Folder.PeerUrl).Member("settingsFile", Folder.Settings.Path).Member("etcdctlEnv", Folder.ClientFile)));
+            .Member("peerUrl", Folder.PeerUrl).Member("settingsFile", Folder.Settings.Path).Member("etcdctlEnv", Folder.ClientFile);
+        if (restored is { Data: var data })
+            json.Id("clusterId", restored.ClusterId).Member("revision", data.Content.Revision).Member("time", data.Plan?.Time);
+        check.WriteTo(json);
+    });
 
     /// <summary>The command that frees the folder for another member. The operator's files and settings stay, such as the encryption key
     /// and the line that names it.</summary>

@@ -37,6 +37,26 @@ internal static class StartCheck
             checks.Select(static check => check.Exception?.InnerException).OfType<Exception>().Select(StartFailure.Explain));
     }
 
+    /// <summary>The check of a new cluster's archive that is possible before its files are written.</summary>
+    /// <exception cref="BootException">It holds another cluster's history.</exception>
+    public static async Task RejectUsedArchiveAsync(string url, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using IObjectStore store = ObjectStores.Open(url);
+            if ((await TimelineReader.ListTimelinesAsync(store, cancellationToken)).Count > 0)
+                throw ArchiveInUse(store);
+        }
+        catch (ArchiveException)
+        {
+            // The service may have credentials that this process lacks. The full check, which runs as the service, reports a failure.
+        }
+    }
+
+    private static BootException ArchiveInUse(IObjectStore store) => new(
+        $"{store.Url} holds the history of another cluster, so this new one would not be backed up",
+        $"give it an archive URL of its own; to bring that cluster back, use etcd init --from {Quote(store.Url)}");
+
     private static void CheckPorts(ServerOptions options)
     {
         // A member that runs has them itself.
@@ -59,11 +79,7 @@ internal static class StartCheck
         bool isNewCluster = !options.Member.JoinExisting && !Directory.Exists(options.Member.MemberDirectory);
         bool isInUse = (await TimelineReader.ListTimelinesAsync(store, cancellationToken)).Count > 0;
         if (isInUse && isNewCluster && options.InitialCluster.Split(',').Length == 1)
-        {
-            throw new BootException(
-                $"{store.Url} holds the history of another cluster, so this new one would not be backed up",
-                $"give it an archive URL of its own; to bring that cluster back, use etcd init --from {Quote(store.Url)}");
-        }
+            throw ArchiveInUse(store);
         string probe = $"check-{Guid.NewGuid():N}";
         await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
         try

@@ -7,11 +7,12 @@ namespace Etcd.Enrollment.Joining;
 
 /// <summary>What the cluster's list records of an invitation (docs/formats/joining.md#invitations). It holds no secret.</summary>
 /// <param name="Expires">In Unix milliseconds.</param>
-internal sealed record InvitationEntry(string Name, ulong MemberId, long Expires, bool IsWithdrawn = false)
+/// <param name="ClusterId">A restored cluster has the entries of its original, and does not accept their tokens.</param>
+internal sealed record InvitationEntry(string Name, ulong MemberId, long Expires, ulong ClusterId, bool IsWithdrawn = false)
 {
     private const string Invited = "invited", Withdrawn = "withdrawn";
 
-    public ListEntry Line => new($"{(IsWithdrawn ? Withdrawn : Invited)}:{MemberId:x}", $"{Name}+{Expires}");
+    public ListEntry Line => new($"{(IsWithdrawn ? Withdrawn : Invited)}:{MemberId:x}", $"{Name}+{Expires}+{ClusterId:x}");
 
     public static IEnumerable<InvitationEntry> In(IssuedList list) => list.Entries.Select(Parse).OfType<InvitationEntry>();
 
@@ -22,10 +23,14 @@ internal sealed record InvitationEntry(string Name, ulong MemberId, long Expires
     public IssuedInvitation ToMessage() => new() { Name = Name, MemberId = MemberId, Expires = Expires };
 
     private static InvitationEntry? Parse(ListEntry line) =>
-        line.Owner.Split(':') is [var kind and (Invited or Withdrawn), var hex] && line.Value.Split('+') is [var name, var time]
-        && MemberPlan.IsName(name) && ulong.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
+        line.Owner.Split(':') is [var kind and (Invited or Withdrawn), var member]
+        && line.Value.Split('+') is [var name, var time, var cluster]
+        && MemberPlan.IsName(name) && TryParseId(member, out ulong memberId) && TryParseId(cluster, out ulong clusterId)
         && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long expires)
         && expires <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
-            ? new InvitationEntry(name, id, expires, kind == Withdrawn)
+            ? new InvitationEntry(name, memberId, expires, clusterId, kind == Withdrawn)
             : null;
+
+    private static bool TryParseId(string hex, out ulong id) =>
+        ulong.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out id);
 }

@@ -36,7 +36,8 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         TimeSpan ttl = request.TtlMs == 0 ? s_defaultTtl : TimeSpan.FromMilliseconds(request.TtlMs);
         DateTimeOffset expires = clock.GetUtcNow() + ttl;
         string token = await SignAsync(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false);
-        await Open.RecordAsync(new(request.Name, Invitation.Parse(token).MemberId, expires.ToUnixTimeMilliseconds()), cancellationToken);
+        var made = Invitation.Parse(token);
+        await Open.RecordAsync(new(request.Name, made.MemberId, expires.ToUnixTimeMilliseconds(), made.ClusterId), cancellationToken);
         return new InviteResponse
         {
             Token = token,

@@ -61,7 +61,7 @@ public sealed class OpenInvitations(IMember member, TimeProvider clock)
     {
         ClusterView cluster = await _vacancy.ReadAsync(cancellationToken);
         (IssuedList list, long now) = (_list.Current, clock.GetUtcNow().ToUnixTimeMilliseconds());
-        return InvitationEntry.In(list)
+        return InvitationEntry.In(list).Where(entry => entry.ClusterId == member.ClusterId)
             .Where(entry => entry.Expires >= now && !entry.IsUsed(cluster) && !InvitationEntry.HasWithdrawal(list, entry.MemberId))
             .OrderBy(static entry => entry.Expires);
     }

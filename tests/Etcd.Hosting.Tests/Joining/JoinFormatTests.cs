@@ -68,7 +68,7 @@ public sealed class JoinFormatTests
     public void InvitationEntries_OfVersion1_AreReadAndWrittenAsTheyWere()
     {
         string[] lines = Read("invitations").TrimEnd().Split('\n');
-        var invited = new InvitationEntry("b", 0x3e23e8be45cb2601, 1_800_000_000_000);
+        var invited = new InvitationEntry("b", 0x3e23e8be45cb2601, 1_800_000_000_000, 0xcdf818194e3a8c32);
 
         InvitationEntry[] read = [.. InvitationEntry.In(IssuedList.From([.. lines, "v1/invited:1=b", "v1/member:1=a+1"]))];
 

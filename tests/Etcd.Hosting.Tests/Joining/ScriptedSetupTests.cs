@@ -44,6 +44,8 @@ public sealed class ScriptedSetupTests
         Assert.False(await InitAsync());
         await cluster.WipeAsync("a");
         await RejectedAsync(InitAsync(), "has lost its data");
+        File.WriteAllBytes(Path.Join(Directory.CreateDirectory(cluster.PathOf("a", "data/member/wal")).FullName, "0-0.wal"), []);
+        await RejectedAsync(InitAsync(), "has lost its data");
 
         Task<bool> InitAsync(params string[] flags) => ChangesAsync(cluster, "init", "a", flags);
         void WriteRecord(MemberRecord record) => record.Write(cluster.PathOf("a", "ssl/member.state"), ManagedFiles.Real);
@@ -85,8 +87,10 @@ public sealed class ScriptedSetupTests
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         using EtcdClient root = cluster.RootOf("a");
         await cluster.InviteAsync("expired", ttlMs: 1);
-        var ancient = KeyRange.One(new InvitationEntry("ancient", 1, Expires: 1).Line.Text);
-        await root.Auth.RoleGrantPermissionAsync(IssuedList.RoleName, Permission.Types.Type.Read, ancient, Cancellation);
+        var ancient = KeyRange.One(new InvitationEntry("ancient", 1, Expires: 1, ClusterId: 1).Line.Text);
+        var ofOtherCluster = KeyRange.One(new InvitationEntry("restored", 2, Expires: 1L << 47, ClusterId: 1).Line.Text);
+        foreach (KeyRange entry in new[] { ancient, ofOtherCluster })
+            await root.Auth.RoleGrantPermissionAsync(IssuedList.RoleName, Permission.Types.Type.Read, entry, Cancellation);
         string[] tokens = [await cluster.InviteAsync("b"), await cluster.InviteAsync("b"), await cluster.InviteAsync("c")];
         Assert.DoesNotContain((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm, line => line.Key == ancient.Key);
         await ManagedCluster.UntilAsync(async () => await ListAsync() == "bbc");

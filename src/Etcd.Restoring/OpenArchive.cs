@@ -10,7 +10,7 @@ using Etcd.Settings;
 
 namespace Etcd.Restoring;
 
-/// <summary>An archive as one command sees it: its timelines at the time of opening, and replays that show their progress.</summary>
+/// <summary>An archive as one command sees it: its timelines as they were last read, and replays that show their progress.</summary>
 internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 {
     public const string AllowPlain = "allow-plain";
@@ -53,7 +53,7 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         try
         {
             archive.Progress.Show(static () => "reading the archive's timelines");
-            archive.Timelines = await ArchiveReplay.ReadTimelinesAsync(archive.Store, run.Interrupted);
+            await archive.ReadTimelinesAsync();
             return archive;
         }
         catch
@@ -62,6 +62,8 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
             throw;
         }
     }
+
+    public async Task ReadTimelinesAsync() => Timelines = await ArchiveReplay.ReadTimelinesAsync(Store, _run.Interrupted);
 
     public Task<RecoveryPlan> PlanAsync(RecoveryTarget target) =>
         new RecoveryPlanner(Store, Timelines).PlanAsync(target, _run.Interrupted);

@@ -54,6 +54,16 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
     private KvClient Kv => cluster.Source.Client.Kv;
 
     [Fact]
+    public async Task Revert_ToAMomentThatIsNotArchivedYet_WaitsForIt()
+    {
+        await cluster.Source.ArchivedAsync();
+
+        ToolResult shown = await RunAsync(cluster.Source.Server, cluster.Source.Url, "--prefix=/none/", $"--at={DateTime.UtcNow:O}");
+
+        Assert.Contains("Back to revision", shown.Output + shown.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Revert_AfterCompaction_ShowsKeysAndWritesOnlyWithYes()
     {
         await Kv.DeleteAsync("/plain/a", Token);

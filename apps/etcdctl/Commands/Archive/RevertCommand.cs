@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Etcd.Archive;
+using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
@@ -20,6 +21,9 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
 {
     private const string Since = "unchanged-since", Regrant = "regrant-leases", Yes = "yes", AllKeys = "all-keys";
     private const string OnlyMissing = "only-missing";
+
+    /// <summary>An idle cluster writes to its archive every ten seconds.</summary>
+    private const int MostSecondsBehind = 12;
 
     private readonly bool _isApplied = invocation.Flags.IsOn(Yes), _regrants = invocation.Flags.IsOn(Regrant);
     private readonly bool _isOnlyMissing = invocation.Flags.IsOn(OnlyMissing);
@@ -82,7 +86,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
 
     private async Task<int> RunAsync(RecoveryTarget moment, long? since)
     {
-        RecoveryPlan plan = await new RecoveryPlanner(archive.Store, OwnTimelines(await AskAsync(since))).PlanAsync(moment, _interrupted);
+        RecoveryPlan plan = await new RecoveryPlanner(archive.Store, await WaitForAsync(moment, since)).PlanAsync(moment, _interrupted);
         using var scratch = new ScratchFolder(invocation);
         using ReplayedState past = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
         long newest = (await AskAsync(since)).Revision, seen = since ?? newest;
@@ -113,6 +117,25 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         return left == 0 || !_isApplied ? ExitCode.Success : throw new ArchiveException(
             ArchiveError.Rejected, $"{Plural.Of(left, "key")} could not be put back; see the lines that begin with \"skip\"",
             $"run the command without --{Yes} and --{Since} to see what still differs");
+    }
+
+    /// <summary>Waits briefly for a moment that the cluster has passed and the archive has not reached yet.</summary>
+    /// <returns>As <see cref="OwnTimelines"/>.</returns>
+    private async Task<Timeline[]> WaitForAsync(RecoveryTarget moment, long? since)
+    {
+        for (int seconds = 0; ; seconds++)
+        {
+            ResponseHeader cluster = await AskAsync(since);
+            Timeline[] timelines = OwnTimelines(cluster);
+            Mark end = timelines[^1].Head.Mark;
+            bool isOnItsWay = (moment.Revision > end.Revision && moment.Revision <= cluster.Revision)
+                || (moment.Time > end.Time && moment.Time <= TimeProvider.System.GetUtcNow());
+            if (!isOnItsWay || seconds == MostSecondsBehind)
+                return timelines;
+            archive.Progress.Show(static () => "waiting for the archive to reach that moment");
+            await Task.Delay(TimeSpan.FromSeconds(1), _interrupted);
+            await archive.ReadTimelinesAsync();
+        }
     }
 
     /// <summary>It reads within the prefix, so a user needs no other permission.</summary>

@@ -12,9 +12,13 @@ public sealed class DrillTests
         await site.InitAsync("a", 1, "--archive-url $URL $KEY --cluster-name production");
         await site.UntilAsync(As("a", "archive status"), "healthy");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY --copy --archive-url $URL", "must not write");
+        Assert.Matches(
+            @"""clusterId"":""\w+"",""revision"":\d+,""time"":""20",
+            await site.RunAsync("etcd init --name json --address $NET.2 --dir json --from $URL $KEY --copy -w json"));
         await site.InitAsync("drill", 2, "--from $URL $KEY --copy", "Made a copy", "not backed up");
         Assert.Matches("cluster-name: .?copy of production", site.Read("drill/etcd.yaml"));
         Assert.NotEqual(site.Read("a/ca/ca.pem"), site.Read("drill/ca/ca.pem"));
+        await site.FailAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY --if-needed", "another cluster");
         await site.RunAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY", "not ready to start", "--from");
         await site.RunAsync("etcdutl restore $URL --config-file old/etcd.yaml");
         await site.RunAsync(As("a", "put order paid"));
@@ -34,6 +38,7 @@ public sealed class DrillTests
         await site.RunAsync($"{As("old", "archive status")} | grep -o 'archive-take-over=[^;]*' | sed 's/=/: /' >>old/etcd.yaml");
         await site.RestartAsync("old");
         await site.UntilAsync(As("old", "archive status"), "timeline 2\nstatus   healthy");
+        await site.RunAsync(As("old", "archive status"), "earlier  ", "etcdutl archive list file://");
         await site.FailAsync("etcdutl restore $URL --config-file a/etcd.yaml", "timeline 1: cluster", "timeline 2: cluster");
         await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "Restored revision 2 of timeline 1");
     }

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Foundation;
+using Etcd.Pki.Text;
 using Etcd.Protocol.Archiving;
 using Etcd.Restoring;
 
@@ -67,6 +68,8 @@ internal sealed class StatusReport
                 Line("gaps", gap);
             Line("bases", $"{_status.Bases}, the last of {Time(_status.LastBaseTime)}");
         }
+        if (_status.Timeline > 1)
+            Line("earlier", $"for the moments of earlier timelines, run: etcdutl archive list {ShellWord.Quote(_status.Url)}");
         Line("lag", Duration(_status.LagMs));
         Line("proof", ProofText());
         if (RestoreSeconds is { } seconds)

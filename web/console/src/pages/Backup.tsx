@@ -57,6 +57,8 @@ function NoArchive() {
       <p>With one flag on every member, the cluster can be restored to any second of the last week. Give a folder or a bucket that exists:</p>
       <Command text="--archive-url=file:///var/backups/etcd" />
       <Command text="--archive-url=s3://bucket/prefix" />
+      <Command text="--archive-url=azblob://container/prefix" />
+      <Command text="--archive-url=gs://bucket/prefix" />
     </section>
   );
 }
@@ -77,6 +79,13 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
         <Proof status={status} />
       </dl>
       {status.spans && <Spans spans={status.spans} />}
+      {Number(status.timeline) > 1 && (
+        <section aria-labelledby="earlier" class="backup-use">
+          <h2 id="earlier">Earlier timelines</h2>
+          <p>This page shows only timeline {status.timeline}. List the moments that can be restored from all of them:</p>
+          <Command text={`etcdutl archive list ${word}`} />
+        </section>
+      )}
       {newest && (
         <section aria-labelledby="use" class="backup-use">
           <h2 id="use">Use it</h2>

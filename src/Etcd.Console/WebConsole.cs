@@ -28,7 +28,7 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly Right _user, _root;
     private readonly SecurityLook _security;
     private readonly TrafficLook _traffic;
-    private readonly ClientLook _clients;
+    private readonly RootMetricsLook _rootMetrics;
 
     public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, ConsoleOptions options, TimeProvider clock)
     {
@@ -36,7 +36,7 @@ public sealed class WebConsole : IAsyncDisposable
         _options = api.Options;
         _security = new SecurityLook(member, api.Security.Read, asker);
         _traffic = new TrafficLook(member, api.Traffic, asker);
-        _clients = new ClientLook(member, api.Http.AdminMetrics, asker);
+        _rootMetrics = new RootMetricsLook(member, api.Http.AdminMetrics, asker);
         var look = new ClusterLook(asker, options.ClusterName);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
         var raft = new RaftLook(member, asker);
@@ -53,7 +53,8 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/limits", Costs.Small, LimitsAsync),
         Data("/data/user", Costs.Small, UserAsync),
         Data("/data/security", s_page, _security.HandleAsync, _root),
-        Data("/data/clients", s_page, _clients.HandleAsync, _root),
+        Data("/data/clients", s_page, _rootMetrics.SendClientsAsync, _root),
+        Data("/data/problems", s_page, _rootMetrics.SendProblemsAsync, _root),
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),

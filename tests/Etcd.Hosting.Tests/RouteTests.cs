@@ -39,6 +39,7 @@ public sealed partial class RouteTests : IDisposable
 
         new("GET", "/console/data/security", Right.RootByToken),
         new("GET", "/console/data/clients", Right.RootByToken),
+        new("GET", "/console/data/problems", Right.RootByToken),
         new("GET", "/console/data/top?ms=1", Right.RootByToken),
         new("GET", "/debug/pprof/cmdline", Right.Root),
         new("GET", "/v2/keys/", Right.Root),

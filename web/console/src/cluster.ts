@@ -9,6 +9,7 @@ export interface Finding {
   member?: string;
   since?: string;
   machine?: string;
+  fix?: string;
   cure: string;
 }
 

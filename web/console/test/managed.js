@@ -1,7 +1,7 @@
 // The console of a cluster of `etcd init`. It runs in the folder that has the member `a` and the client `app`.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, renameSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -40,6 +40,15 @@ await part('etcdctl console: the page is root', {}, async (page) => {
   await checkAccess(page);
   await page.getByRole('link', { name: 'Backup' }).click();
   expect(statSync(await download(page, 'Download a snapshot')).size % 512, 32, 'bytes of the checksum');
+
+  renameSync('a/etcd.yaml', 'moved.yaml');
+  // Doctor makes the member check its files at once.
+  spawnSync('sh', ['-c', '. a/etcdctl.env && "$0" doctor', setup.etcdctl]);
+  await page.setViewportSize({ width: 390, height: 800 });
+  await open(page, '', new URL(address).origin);
+  await page.locator('.verdict', { hasText: /Cause: .*etcd\.yaml.*Fix: / }).waitFor();
+  expect(await page.evaluate(() => document.documentElement.scrollWidth), 390, 'the width on a phone');
+  renameSync('moved.yaml', 'a/etcd.yaml');
 });
 
 await part('etcdctl console: an address works once', {}, async (page) => {

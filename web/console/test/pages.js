@@ -257,7 +257,7 @@ await part('security: what may a user do', {}, async (page) => {
 
 await part('security: the check, for root only', {}, async (page) => {
   await open(page, 'security');
-  await page.getByRole('heading', { name: /^\d+ failed, \d+ not checked, \d+ passed$/ }).waitFor();
+  await page.getByRole('heading', { name: /^\d+ failed, \d+ not checked, \d+ passed(, \d+ with a warning)?$/ }).waitFor();
   await page.locator('.check.failed li', { hasText: 'Authentication is on' }).getByText('auth enable').waitFor();
   await page.locator('.check.failed li', { hasText: 'The v2 API is off' }).getByText('<script>alert(1)</script>, ann, bob:').waitFor();
   await checkAccess(page);

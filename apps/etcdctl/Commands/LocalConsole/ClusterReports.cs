@@ -25,7 +25,8 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
         return request.Url!.AbsolutePath switch
         {
             "/console/data/security" => await CheckSecurityAsync(),
-            "/console/data/clients" => await ListCertificatesAsync(),
+            "/console/data/clients" => ClusterView.ToJson((await AskMetricsAsync()).WriteClients),
+            "/console/data/problems" => ClusterView.ToJson((await AskMetricsAsync()).WriteProblems),
             "/console/data/top" => await CountAsync(request.QueryString),
             _ => null,
         };
@@ -37,14 +38,13 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
         return ClusterView.ToJson(SecurityReport.Of(await cluster.AskSecurityAsync(), ["etcdctl"], skipped: []).WriteTo);
     }
 
-    private async Task<string> ListCertificatesAsync()
+    private async Task<RootMetrics> AskMetricsAsync()
     {
         using var cluster = new ClusterView(invocation, settings: settings);
-        ClientCertificateReport report = await ClientCertificateReport.AskAsync(
+        return await RootMetrics.AskAsync(
             await cluster.FindMembersAsync(),
             (member, token) => cluster.Client.Maintenance.MetricsAsync(member.Endpoint, new(), token),
             invocation.Interrupted);
-        return ClusterView.ToJson(report.WriteTo);
     }
 
     private async Task<string> CountAsync(NameValueCollection query)

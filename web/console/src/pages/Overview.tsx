@@ -1,11 +1,13 @@
 import { useMemo } from 'preact/hooks';
 import { size } from '../bytes';
+import { type Cause, explain, readCauses } from '../causes';
 import { type Cluster, type Finding, type Live, type Member, pageOf } from '../cluster';
-import { conditionOf } from '../condition';
+import { type Condition, conditionOf } from '../condition';
 import { Chart } from '../parts/Chart';
 import { Command } from '../parts/Command';
 import { Memory } from '../parts/Memory';
 import { Safeguards } from '../parts/Safeguards';
+import { useReading } from '../reading';
 import { isRelayed } from '../relay';
 import { capital, counted } from '../words';
 
@@ -36,8 +38,8 @@ export function Overview({ live }: { live: Live }) {
 }
 
 function Verdict({ cluster }: { cluster: Cluster }) {
-  const { level, findings, stillServes } = conditionOf(cluster);
-  if (level === 'good') {
+  const condition = conditionOf(cluster);
+  if (condition.level === 'good') {
     const leader = cluster.members.find((member) => member.role === 'leader');
     return (
       <section class="verdict good" role="status">
@@ -47,15 +49,20 @@ function Verdict({ cluster }: { cluster: Cluster }) {
       </section>
     );
   }
+  return <Problems condition={condition} now={cluster.at} />;
+}
+
+function Problems({ condition: { level, findings, stillServes }, now }: { condition: Condition; now: number }) {
+  const { found: causes = [] } = useReading(readCauses, 10_000);
   const [first, ...others] = findings;
   return (
     <section class={`verdict ${level}`} role="status">
-      <Problem finding={first} now={cluster.at} note={stillServes} isFirst />
+      <Problem finding={first} causes={causes} now={now} note={stillServes} isFirst />
       {others.length > 0 && (
         <ul>
           {others.map((finding) => (
             <li key={finding.check + finding.what.replace(/\d+/g, '')}>
-              <Problem finding={finding} now={cluster.at} />
+              <Problem finding={finding} causes={causes} now={now} />
             </li>
           ))}
         </ul>
@@ -64,12 +71,21 @@ function Verdict({ cluster }: { cluster: Cluster }) {
   );
 }
 
-function Problem({ finding, now, note, isFirst }: { finding: Finding; now: number; note?: string; isFirst?: boolean }) {
+interface ProblemProps {
+  finding: Finding;
+  causes: Cause[];
+  now: number;
+  note?: string;
+  isFirst?: boolean;
+}
+
+function Problem({ finding, causes, now, note, isFirst }: ProblemProps) {
   const text = capital(finding.what);
   return (
     <>
       {isFirst ? <h2>{text}</h2> : <p class={`finding ${finding.severity}`}>{text}</p>}
       {note && <p>{note}</p>}
+      {explain(finding, causes).map((line) => <p key={line}>{line}</p>)}
       <div class="cure">
         {finding.since && <span class="since">{since(finding.since, now)}</span>}
         <Command text={finding.cure} where={finding.machine} />

@@ -36,11 +36,12 @@ export function SecurityCheck() {
   if (problem) return <p class="problem">The security check failed: {problem}</p>;
   if (!report) return <p class="faint security">Checking all members…</p>;
   if (report === 'denied') return <p class="faint security">Only a user with the role root may run the security check.</p>;
+  const warnings = report.items.filter((item) => item.result === 'warning').length;
   return (
     <div class="security">
-      <div class={`verdict ${report.failed ? 'error' : report.gaps.length ? 'warning' : 'good'}`}>
+      <div class={`verdict ${report.failed ? 'error' : warnings || report.gaps.length ? 'warning' : 'good'}`}>
         <h2>
-          {report.failed} failed, {report.not_checked} not checked, {report.passed} passed
+          {report.failed} failed, {report.not_checked} not checked, {report.passed} passed{warnings > 0 && `, ${warnings} with a warning`}
         </h2>
         <p>
           The etcd items of CIS and STIG, Trail of Bits' findings, and more: the same as <code>etcdctl doctor --security</code>.{' '}

@@ -1,6 +1,6 @@
 using System.Buffers;
 using Etcd.Api.Pipeline;
-using Etcd.Doctor.Security;
+using Etcd.Doctor.Reading;
 using Etcd.Foundation.Metrics;
 using Etcd.Protocol.Monitoring;
 using Etcd.Server;
@@ -8,21 +8,24 @@ using Google.Protobuf;
 
 namespace Etcd.Console.Live;
 
-/// <summary>The clients' certificates, collected from all members for one request.</summary>
-internal sealed class ClientLook(IMember member, MetricRegistry adminMetrics, ClusterAsker asker)
+/// <summary>The metrics that only root may see, collected from all members for one request.</summary>
+internal sealed class RootMetricsLook(IMember member, MetricRegistry adminMetrics, ClusterAsker asker)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(3);
 
-    public async Task HandleAsync(HttpCall call)
+    public async Task SendClientsAsync(HttpCall call) => await JsonAnswer.SendAsync(call.Context, (await AskAsync(call)).WriteClients);
+
+    public async Task SendProblemsAsync(HttpCall call) => await JsonAnswer.SendAsync(call.Context, (await AskAsync(call)).WriteProblems);
+
+    private async Task<RootMetrics> AskAsync(HttpCall call)
     {
         var others = new MemberCalls(call, asker.Tls, s_limit);
-        ClientCertificateReport report = await ClientCertificateReport.AskAsync(
+        return await RootMetrics.AskAsync(
             await asker.FindMembersAsync(call.CancellationToken),
             (one, token) => one.Id == member.MemberId
                 ? Task.FromResult(ReadOwn())
                 : others.AskAsync(one, maintenance => maintenance.MetricsAsync(one.Endpoint, new MetricsRequest(), token)),
             call.CancellationToken);
-        await JsonAnswer.SendAsync(call.Context, report.WriteTo);
     }
 
     private MetricsResponse ReadOwn()

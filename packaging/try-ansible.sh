@@ -8,13 +8,13 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 packages=$(realpath "${1:-out/packages}") playbook=$PWD/packaging/ansible/etcd.yml release=bookworm
 work=${TMPDIR:-/tmp}/etcd-try-packages
 base=$work/$release
-net=192.0.2 writer=''
-declare -A numbers=([a]=1 [b]=2 [c]=3) containers leaders
+writer=''
 
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "failed: $*"; tail -n 40 run.log >&2; exit 1; }
 
 source packaging/debian-machine.sh
+source packaging/debian-site.sh
 make_base
 if [ ! -e "$base-python/debs/python" ]; then
   rm -rf "$base-python"; cp -a "$base" "$base-python"
@@ -30,33 +30,12 @@ on_all() { local name; for name in a b c; do on $name "$1"; done; }
 cluster_id() { as_root "$1" 'member list -w fields' | grep ClusterID; }
 processes() { on_all 'systemctl show --property=InvocationID etcd'; }
 
-has_booted() {
-  leaders[$1]=$(pgrep -P "${containers[$1]}" -x systemd) && echo "${leaders[$1]}" >"$1.pid" &&
-    on "$1" 'systemctl is-active multi-user.target'
-}
-
 # boot NAME: a fresh machine without etcd.
-boot() {
-  local link=v$RANDOM limit=$((SECONDS + 240))
-  cp -a "$base-python" "$1"
-  systemd-nspawn --quiet --directory="$1" --boot --private-network --register=no --keep-unit --machine="ansible-$$-$1" \
-    >"$1.log" 2>&1 </dev/null &
-  containers[$1]=$!
-  until has_booted "$1" >run.log 2>&1; do [ $SECONDS -lt $limit ] || fail "$1 does not boot"; sleep 0.5; done
-  ip link add $link master site up type veth peer eth0 address "02:00:00:00:00:0${numbers[$1]}" netns "${leaders[$1]}"
-  nsenter -t "${leaders[$1]}" -n sh -c "ip address add $net.${numbers[$1]}/24 dev eth0 && ip link set eth0 up"
-}
-
-destroy() {
-  kill -KILL "${leaders[$1]}"
-  wait "${containers[$1]}" || true
-  rm -rf "$1" "$1.pid"; unset "leaders[$1]"
-}
+boot() { boot_copy "$base-python" "$1"; }
 
 finish() {
-  local name
   if [ -n "$writer" ]; then kill "$writer" || true; fi
-  for name in "${!leaders[@]}"; do destroy "$name"; done
+  destroy "${!init_pids[@]}"
 }
 
 write_inventory() {
@@ -146,9 +125,7 @@ write_forever() {
 rm -rf "$work/ansible"; mkdir "$work/ansible"; cd "$work/ansible"
 export HOME=$PWD
 trap finish EXIT
-ip link set lo up
-ip link add site address 02:00:00:00:00:64 up type bridge
-ip address add $net.100/24 dev site
+make_bridge
 write_inventory
 make_packages
 for name in a b c; do boot $name; done

@@ -9,10 +9,10 @@ packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers release=bookworm
 work=${TMPDIR:-/tmp}/etcd-try-packages
 base=$work/$release
 outage_seconds=${OUTAGE_SECONDS:-300}
-net=192.0.2 host=192.0.2.100 archive=s3://backups/etcd key=vault:transit/etcd
+source packaging/debian-site.sh
+archive=s3://backups/etcd key=vault:transit/etcd
 variables=("AWS_ENDPOINT_URL=http://$host:9000" AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=backup-secret AWS_EC2_METADATA_DISABLED=true
   "VAULT_ADDR=https://$host:8200" VAULT_TOKEN=trial VAULT_CACERT=/etc/ssl/vault-ca.pem)
-declare -A numbers=([a]=1 [b]=2 [c]=3 [spare]=4) containers leaders
 servers=()
 
 say() { printf '%s\n' "$*" >&2; }
@@ -29,31 +29,18 @@ await() {
   done
 }
 
-on() { nsenter -t "${leaders[$1]}" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "${variables[@]}" "${@:2}"; }
+on() { nsenter -t "${init_pids[$1]}" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "${variables[@]}" "${@:2}"; }
 as_root() { on "$1" sh -c '. /etc/etcd/etcdctl.env && etcdctl "$@"' sh "${@:2}"; }
 kube() { kubectl --server https://127.0.0.1:6443 --certificate-authority apiserver/apiserver.crt --token trial --request-timeout 5s "$@"; }
 patroni_leads() { curl -sf http://127.0.0.1:8008/primary; }
-has_booted() { leaders[$1]=$(pgrep -P "${containers[$1]}" -x systemd) && on "$1" systemctl is-active multi-user.target; }
 serve() { "${@:2}" >"$1.log" 2>&1 & servers+=($!); }
 
 # boot NAME: a fresh machine on which the package has just been installed.
 boot() {
-  local link=v$RANDOM
-  cp -a "$base" "$1"
+  boot_copy "$base" "$1"
   cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb "$1/debs/etcd.deb"
   install -m 644 vault-ca.pem "$1/etc/ssl/"
-  systemd-nspawn --quiet --directory="$1" --boot --private-network --register=no --keep-unit --machine="$1" >"$1.log" 2>&1 </dev/null &
-  containers[$1]=$!
-  await has_booted "$1"
-  ip link add $link master site up type veth peer eth0 address "02:00:00:00:00:0${numbers[$1]}" netns "${leaders[$1]}"
-  nsenter -t "${leaders[$1]}" -n sh -c "ip address add $net.${numbers[$1]}/24 dev eth0 && ip link set eth0 up"
   on "$1" dpkg -i /debs/etcd.deb >>"$1.log" 2>&1
-}
-
-destroy() {
-  local name
-  for name in "$@"; do kill -KILL "${leaders[$name]}"; done
-  for name in "$@"; do wait "${containers[$name]}" || true; rm -rf "$name"; unset "leaders[$name]"; done
 }
 
 # set_up NAME init|join ARGUMENT…
@@ -107,16 +94,14 @@ END
 
 finish() {
   kill "${servers[@]}" || true
-  destroy "${!leaders[@]}"
+  destroy "${!init_pids[@]}"
   wait
 }
 
 rm -rf "$work/night"; mkdir "$work/night"; cd "$work/night"
 export HOME=$PWD
 trap finish EXIT
-ip link set lo up
-ip link add site address 02:00:00:00:00:64 up type bridge
-ip address add $host/24 dev site
+make_bridge
 start_stores
 for name in a b c spare; do boot $name; done
 set_up a init --archive-url $archive --encryption-key $key

@@ -12,6 +12,8 @@ public sealed class DrillTests
         await site.InitAsync("a", 1, "--archive-url $URL $KEY --cluster-name production");
         await site.UntilAsync(As("a", "archive status"), "healthy");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY --copy --archive-url $URL", "must not write");
+        await site.RunAsync("openssl genrsa -out recovery.pem 3072");
+        await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL --encryption-key file:recovery.pem", "for daily use");
         Assert.Matches(
             @"""clusterId"":""\w+"",""revision"":\d+,""time"":""20",
             await site.RunAsync("etcd init --name json --address $NET.2 --dir json --from $URL $KEY --copy -w json"));

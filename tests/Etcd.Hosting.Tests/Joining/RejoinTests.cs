@@ -56,6 +56,21 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    public async Task Member_ThatKeepsLosingItsData_AsksForAnotherDisk()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        await cluster.WipeAsync("b");
+        // Ten losses for today, and ten for tomorrow in case the test runs at midnight.
+        for (int i = 0; i < 20; i++)
+            Directory.CreateDirectory(cluster.PathOf("b", $"data/member.lost-{DateTime.UtcNow.AddDays(i % 2):yyyyMMdd}T{i}"));
+
+        BootException rejection = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync("b"));
+
+        Assert.StartsWith("replace the disk", rejection.Cure, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task RemovedMember_Wiped_DoesNotComeBack()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
@@ -220,6 +235,7 @@ public sealed class RejoinTests
             await RejectedAsync(AskAsAsync(cluster, "b", shown, $"http://127.0.0.1:{cluster.PortsOf("b").Peer}"), "only under its own");
             await RejectedAsync(AskAsAsync(cluster, "b", shown, "https://127.0.0.1:1"), "only under its own");
         }
+        await RejectedAsync(AskAsAsync(cluster, "b", token, certificateOf: "a"), "the token belongs to another member");
         // As a copy of the machine does, it issues itself a certificate with the other name and the same id.
         Directory.Delete(cluster.PathOf("b", "data"), recursive: true);
         string settings = cluster.PathOf("b", "etcd.yaml");
@@ -296,9 +312,10 @@ public sealed class RejoinTests
 
     /// <summary>One request to a, with that member's certificate.</summary>
     private static Task<JoinResponse> AskAsAsync(
-        ManagedCluster cluster, string name, string token = "", string? url = null, string from = "127.0.0.1")
+        ManagedCluster cluster, string name, string token = "", string? url = null, string from = "127.0.0.1", string? certificateOf = null)
     {
-        var peer = new ManagedPair(EtcdRole.Peer, cluster.PathOf(name, "ssl/peer.pem"), cluster.PathOf(name, "ssl/peer-key.pem"), name, []);
+        string folder = cluster.PathOf(certificateOf ?? name, "ssl");
+        var peer = new ManagedPair(EtcdRole.Peer, $"{folder}/peer.pem", $"{folder}/peer-key.pem", name, []);
         byte[] pin = AuthorityFolder.Read(cluster.PathOf(name, "ca"), ManagedFiles.Real).Current.Peer.Pin;
         var client = new JoinClient([$"127.0.0.1:{cluster.PortsOf("a").Peer}"], [pin], JoinChannel.IdentityOf(peer), TimeProvider.System)
         {

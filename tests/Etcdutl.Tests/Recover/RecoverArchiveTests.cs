@@ -91,6 +91,41 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     }
 
     [Fact]
+    public async Task Recover_TheArchivesEndIsDamaged_Stops()
+    {
+        string copy = StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive"));
+        File.WriteAllText(RecordedArchive.Objects(copy, "log")[^1], "torn");
+
+        await AssertStopsAsync(RecordedArchive.Objects(copy, "log")[^1], "--archive-url", "file://" + copy);
+    }
+
+    [Fact]
+    public async Task Recover_AfterAnInterruptedOne_PutsTheOldDataBackOnlyWithConsent()
+    {
+        Directory.Move(Path.Combine(Data, "member"), Path.Combine(Data, "member.before-restore-20260101T000000Z"));
+        Directory.CreateDirectory(Path.Combine(Data, "member.restoring"));
+
+        Assert.Contains("was interrupted", (await Tool.RunAsync("recover", Data)).Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(Data, "member")));
+        await RecoverAsync("Recovered revision", "--archive-url", lost.Url);
+
+        Assert.True(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_NoLogCanBeRead_NamesTheRestoreOfTheDatabase()
+    {
+        foreach (string file in Directory.GetFiles(Path.Combine(Data, "member/wal"), "*.wal"))
+            File.WriteAllText(file, "not a log");
+        string[] before = RecoverCommandTests.Listing(Data);
+
+        ToolResult result = await Tool.RunAsync("recover", Data, "--yes");
+
+        Assert.Contains("etcdutl restore DATA-DIR/member/snap/db", result.Error, StringComparison.Ordinal);
+        Assert.Equal(before, RecoverCommandTests.Listing(Data));
+    }
+
+    [Fact]
     public async Task Recover_TheArchiveHasALaterTimeline_StopsUntilOneIsNamed()
     {
         string url = await BeginOtherTimelineAsync(StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive")));

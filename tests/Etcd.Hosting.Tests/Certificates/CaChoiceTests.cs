@@ -1,0 +1,42 @@
+using Etcd.Enrollment.Archiving;
+using Etcd.Enrollment.Authority;
+using Etcd.Protocol.Joining;
+using Etcd.Server.Boot;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests.Certificates;
+
+/// <summary>A restore does not go on silently with CAs that its clients would reject, or that a thief has.</summary>
+public sealed class CaChoiceTests
+{
+    private readonly SetClock _clock = new();
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(200)]
+    public void Choose_WithAWrongClock_IsRejected(int years)
+    {
+        var choice = new CaChoice(_clock) { Spare = ClusterAuthority.Create(_clock) };
+        _clock.Now = _clock.Now.AddYears(years);
+
+        Assert.StartsWith("set the clock", Assert.Throws<BootException>(() => choice.Choose(setup: null)).Cure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Choose_DuringARotation_SaysHowToCompleteIt()
+    {
+        var choice = new CaChoice(_clock) { Spare = ClusterAuthority.Create(_clock).Step(_clock) };
+
+        Assert.Contains("Complete their rotation", choice.Choose(new ArchivedSetup()).Origin, StringComparison.Ordinal);
+        Assert.Contains("STOLEN", choice.Choose(new ArchivedSetup { List = { "v1/stolen=1" } }).Origin, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Choose_FromAFolderWithoutCas_NamesTheFiles()
+    {
+        using var empty = new TempDirectory();
+        var choice = new CaChoice(_clock) { CopyFolder = empty.Path };
+
+        Assert.Contains("peer-ca-key.pem", Assert.Throws<BootException>(() => choice.Choose(setup: null)).Cure, StringComparison.Ordinal);
+    }
+}

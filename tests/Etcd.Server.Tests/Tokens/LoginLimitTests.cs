@@ -1,0 +1,52 @@
+using Etcd.Protocol.Errors;
+using Etcd.Server.Tokens;
+
+namespace Etcd.Server.Tests.Tokens;
+
+/// <summary>A caller who has not logged in cannot make a member wait or work without a bound.</summary>
+public sealed class LoginLimitTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Token_WithAnInventedIndex_IsRejectedAfterAWait()
+    {
+        var clock = new ManualClock();
+        var tokens = new SimpleTokens(clock, TimeSpan.FromMinutes(5));
+        var directory = new TokenDirectory(tokens, auth: null!, appliedIndex: static () => 7, clock, patience: TimeSpan.FromSeconds(5));
+
+        var finding = directory.FindAsync("abcdefghijklmnop.8", Cancellation).AsTask();
+        Assert.False(finding.IsCompleted);
+        clock.Advance(TimeSpan.FromSeconds(6));
+
+        Assert.Null(await finding.WaitAsync(TimeSpan.FromMinutes(1), Cancellation));
+    }
+
+    [Fact]
+    public async Task Passwords_BeyondTheQueue_AreRejected_AndThoseOfCallersWhoLeftAreNotHashed()
+    {
+        using var workers = new PasswordWorkers();
+        using var leaving = new CancellationTokenSource();
+        var release = new TaskCompletionSource<bool>();
+        int hashed = 0;
+
+        EtcdException full = Assert.Throws<EtcdException>(() =>
+        {
+            for (int i = 0; i < 5000; i++)
+                _ = workers.RunAsync(Hash, leaving.Token);
+        });
+        await leaving.CancelAsync();
+        release.SetResult(true);
+        while (await Record.ExceptionAsync(() => workers.RunAsync(static () => true, Cancellation)) is EtcdException)
+            await Task.Yield();
+
+        Assert.Equal(EtcdError.TooManyRequests, full.Error);
+        Assert.InRange(hashed, 0, Environment.ProcessorCount);
+
+        bool Hash()
+        {
+            Interlocked.Increment(ref hashed);
+            return release.Task.GetAwaiter().GetResult();
+        }
+    }
+}

@@ -6,7 +6,7 @@ internal sealed class RecentTimes(TimeProvider clock)
     public const int Capacity = 10;
 
     /// <summary>After this time without a new duration, the old ones say nothing.</summary>
-    private static readonly TimeSpan s_life = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan Life = TimeSpan.FromMinutes(1);
 
     private readonly TimeSpan[] _times = new TimeSpan[Capacity];
     private int _next;
@@ -23,7 +23,7 @@ internal sealed class RecentTimes(TimeProvider clock)
     }
 
     /// <summary>Finds the duration that so many of the last ones have reached.</summary>
-    public TimeSpan FindReachedBy(int times, int ofLast) => clock.GetElapsedTime(LastEnd) > s_life
+    public TimeSpan FindReachedBy(int times, int ofLast) => clock.GetElapsedTime(LastEnd) > Life
         ? TimeSpan.Zero
         : Enumerable.Range(1, ofLast).Select(age => _times[(_next - age + Capacity) % Capacity]).OrderDescending().ElementAt(times - 1);
 }

@@ -9,8 +9,8 @@ internal sealed class Throttling(Func<CpuLimit?> readLimit, TimeProvider clock)
 {
     private const int FewestPeriods = 5;
 
-    /// <summary>Load comes in bursts, and the delays of the last burst are still among the figures.</summary>
-    private static readonly TimeSpan s_memory = TimeSpan.FromSeconds(10);
+    /// <summary>Load comes in bursts, and the slow syncs of the last burst must be forgotten before their cause is.</summary>
+    private static readonly TimeSpan s_memory = RecentTimes.Life + TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private CpuLimit? _compared;

@@ -24,6 +24,21 @@ public sealed class CpuLimitTests
         Assert.Contains("throttled at its CPU limit of 50m", Assert.Single(_cluster.ListProblems()), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void SlowSyncs_OfTheLastBurst_AreNotBlamedOnTheDisk()
+    {
+        ulong term = _cluster.Term;
+        Load(seconds: 10);
+
+        for (int seconds = 0; seconds < 90; seconds += 5)
+        {
+            Assert.DoesNotContain(_cluster.ListProblems(), static problem => problem.Contains("slow disk", StringComparison.Ordinal));
+            _cluster.Idle(5);
+        }
+
+        Assert.Equal(term, _cluster.Term);
+    }
+
     [Theory]
     [InlineData(500L)]
     [InlineData(null)]

@@ -8,7 +8,7 @@ namespace Cfssl.Tests;
 public sealed class ServeTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TimeSpan.FromMinutes(1) });
 
     public ServeTests()
     {
@@ -159,6 +159,8 @@ public sealed class ServeTests : IDisposable
     public async Task Serve_HugeBody_IsRefusedAndServerLives()
     {
         using RunningServer server = StartServer(OurTool.PathOf("cfssl"));
+        // The server responds before it reads the body, and closes. A client that is still sending may see a broken pipe instead.
+        _http.DefaultRequestHeaders.ExpectContinue = true;
         Assert.Contains("413", await CallAsync(server, "newkey", new string('x', 2_000_000)), StringComparison.Ordinal);
         Assert.Contains("healthy", await CallAsync(server, "health", body: null), StringComparison.Ordinal);
     }

@@ -79,6 +79,8 @@ refusals() {
   inside sh -c 'kill $(pgrep -x perl)'; sleep 8
   check 'and it starts when the port is free' store inside etcdctl get old
   inside apt-get remove -y etcd >/dev/null 2>&1
+  # A directory of a later Go release has no checksums. With them, this edit would be reported as damage.
+  inside find /var/lib/etcd/node1.etcd -name checksums -delete
   inside sh -c 'cd /var/lib/etcd/node1.etcd && sed -i "s/storageVersion3\.7/storageVersion3.9/g" member/snap/db && sha256sum "$PWD"/member/snap/db "$PWD"/member/wal/*.wal >/debs/sums'
   check 'data of a newer version' '3\.9\.0.* is not supported' install ./etcd.deb
   check 'is left as it is' '^same' inside sh -c 'sha256sum --quiet -c /debs/sums && echo same'

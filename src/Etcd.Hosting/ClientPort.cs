@@ -35,7 +35,8 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
 
     public async ValueTask CloseAsync()
     {
-        if (member.Cluster.Current.Members.Count > 1 && !member.Stopped.IsCompleted)
+        // A member that has stopped by itself rejects every call, so its clients must leave before the wait for the watches.
+        if (member.Cluster.Current.Members.Count > 1)
             await DrainAsync();
         // Responses that never end by themselves go first, or the listeners would wait for them.
         await api.EndWaitingRequestsAsync();
@@ -55,7 +56,10 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         _isOpen = false;
         long started = Stopwatch.GetTimestamp();
         await host.DrainAsync(s_drainTime);
-        while (host.Streams.Any(static stream => stream.Method.EndsByItself) && Stopwatch.GetElapsedTime(started) < requestTimeout)
+        while (!member.Stopped.IsCompleted && host.Streams.Any(static stream => stream.Method.EndsByItself)
+            && Stopwatch.GetElapsedTime(started) < requestTimeout)
+        {
             await Task.Delay(s_poll);
+        }
     }
 }

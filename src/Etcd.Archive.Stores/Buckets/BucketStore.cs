@@ -71,6 +71,7 @@ internal abstract class BucketStore<TLogin>(BucketPlace place) : IObjectStore
             {
                 try
                 {
+                    limit.ThrowIfCancellationRequested(); // A login would outlive the call.
                     // Each attempt asks again, because a token may have expired during the last one.
                     login = await LogInAsync().WaitAsync(limit).ConfigureAwait(false);
                     return await Task.Run(() => request(login, limit), limit).WaitAsync(limit).ConfigureAwait(false);

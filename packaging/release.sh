@@ -1,45 +1,109 @@
 # shellcheck shell=bash
 # The steps of `./dev release`; part of ./dev.
 
-# step NAME COMMAND …: runs it, unless it has passed for this commit. So a release that was interrupted goes on where it stopped.
+# step NAME COMMAND …: runs it, unless another worker has taken it or it has passed for this commit. So a second run repeats only what
+# failed or was interrupted.
 step() {
   local began=$SECONDS
+  if ! mkdir "$steps/taken/$1" 2>/dev/null; then return 0; fi
   if [ -e "$steps/$1.passed" ]; then say "$1: passed before"; return; fi
-  say "$1: ${*:2}"
-  "${@:2}" >"$steps/$1.log" 2>&1 || { tail -n 30 "$steps/$1.log" >&2; fail "$1 failed; its whole output is in $steps/$1.log"; }
-  echo $((SECONDS - began)) >"$steps/$1.passed"
+  say "$1: started"
+  if "${@:2}" >"$steps/$1.log" 2>&1 </dev/null; then
+    touch "$steps/$1.passed"
+    say "$1: passed in $((SECONDS - began)) s"
+  else
+    tail -n 30 "$steps/$1.log" >&2
+    say "$1: FAILED after $((SECONDS - began)) s"
+  fi
 }
 
-# The later steps read these copies, because other commands of ./dev replace out/bin and out/packages.
-build_release() { ./dev package && rm -rf "${steps:?}"/{bin,packages} && cp -a out/bin out/packages "$steps/"; }
+exit_unless_all_passed() {
+  local taken failed=()
+  for taken in "$steps"/taken/*; do [ -e "$steps/${taken##*/}.passed" ] || failed+=("${taken##*/}"); done
+  [ ${#failed[@]} = 0 ] || fail "these steps failed: ${failed[*]}. Their output is in $steps; ./dev release repeats them"
+}
 
-make_release() {
-  local version newest steps
-  version=$(packaging/version.sh release)
-  newest=$(awk '/^## / { print $2; exit }' CHANGELOG.md)
-  git rev-parse HEAD >/dev/null || fail "a release needs a clone of the repository"
-  [ -z "$(git status --porcelain)" ] || fail "a release is made from a commit; commit or remove what git status lists"
-  [ "$(id -u)" = 0 ] || fail "the trials of a release need root"
-  case $version in
-    "$newest") ;;
-    *.git*) say "this commit has no tag, so this is a rehearsal, with the version $version" ;;
-    *) fail "the tag says $version, but CHANGELOG.md begins with $newest; correct one of them" ;;
-  esac
-  steps=$PWD/out/release/steps-$version-$(packaging/version.sh commit)
-  mkdir -p "$steps"
-  ensure_packages debootstrap systemd-nspawn:systemd-container faketime
-  # A test whose program is missing must fail, not be skipped.
-  export CI=true
+# side_by_side FUNCTION …: each in a process group of its own, so that an interruption reaches everything that it has started.
+side_by_side() {
+  local worker groups=()
+  trap 'kill -- "${groups[@]}" 2>/dev/null || true; wait; exit 130' INT TERM HUP
+  set -m
+  for worker in "$@"; do "$worker" & groups+=("-$!"); done
+  set +m
+  wait
+  trap - INT TERM HUP
+}
 
-  step lint ./dev lint
-  step tests ./dev test --long
-  step packages build_release
+# The trials are left out here, because later steps run them on the packages of the release.
+test_sources() { step tests env ETCD_TEST_RESULTS="$steps/test-results" ETCD_TEST_NO_TRIALS=1 ./dev test --long; }
+
+package_sources() { step packages package_a_clone; }
+
+# A clone keeps this build apart from that of the tests. At a low priority, it uses the time in which the tests wait.
+package_a_clone() (
+  clone=$(mktemp -d)
+  trap 'rm -rf "$clone"' EXIT
+  git clone --quiet . "$clone" && MSBUILDDISABLENODEREUSE=1 nice "$clone/dev" package &&
+    rm -rf "${steps:?}"/{bin,packages,symbols} && mv "$clone"/out/{bin,packages,symbols} "$steps/"
+)
+
+try_programs() {
   step promises released/check "$steps/bin"
   step cfssl env ETCD_PUBLISHED_PROGRAMS="$steps/bin" ./dev test Cfssl
+  try_on_kubernetes
+}
+
+# One after the other, because they share the machine that they copy.
+try_on_machines() {
   step deb packaging/try-packages.sh "$steps/packages"
   step rpm packaging/try-rpm.sh "$steps/packages"
   step worst-night packaging/try-worst-night.sh "$steps/packages"
+  step ansible env INTERRUPT=1 packaging/try-ansible.sh "$steps/packages"
+  try_on_kubernetes
+}
+
+try_on_kubernetes() {
+  local trial
+  sed -n 's/^try_\([a-z0-9_]*\)().*/\1/p' packaging/kubernetes-trials/*.sh | sort | while read -r trial; do
+    step "kubernetes-$trial" packaging/try-kubernetes.sh "$steps/packages" "$trial"
+  done
+}
+
+# check_commit VERSION
+check_commit() {
+  local newest
+  newest=$(awk '/^## / { print $2; exit }' CHANGELOG.md)
+  git rev-parse HEAD >/dev/null || fail "a release needs a clone of the repository"
+  [ -z "$(git status --porcelain)" ] || fail "a release is made from a commit; commit or remove what git status lists"
+  case $1 in
+    "$newest") ;;
+    *.git*) say "this commit has no tag, so this is a rehearsal, with the version $1" ;;
+    *) fail "the tag says $1, but CHANGELOG.md begins with $newest; correct one of them" ;;
+  esac
+}
+
+make_release() {
+  local version steps
+  version=$(packaging/version.sh release)
+  check_commit "$version"
+  [ "$(id -u)" = 0 ] || fail "the trials of a release need root"
+  if [ -n "${SIGNING_KEY:-}" ]; then SIGNING_KEY=$(realpath -e "$SIGNING_KEY") || fail "SIGNING_KEY must be the path of a key in PEM"; fi
+  steps=$PWD/out/release/steps-$version-$(packaging/version.sh commit)
+  rm -rf "$steps/taken"
+  mkdir -p "$steps"/{taken,test-results}
+  # A test whose program is missing must fail, not be skipped.
+  export CI=true
+
+  # The page comes first, or the server would be compiled again for it.
+  step page ./dev page
+  step setup ./dev setup --long &
+  step lint ./dev lint
+  wait
+  exit_unless_all_passed
+  side_by_side test_sources package_sources
+  if [ -e "$steps/packages.passed" ]; then side_by_side try_on_machines try_on_kubernetes try_programs; fi
+  exit_unless_all_passed
 
   cp -alfT "$steps/packages" "out/release/$version"
-  say "out/release/$version is ready after $(awk '{ sum += $1 } END { print int(sum / 60) }' "$steps"/*.passed) minutes; nothing was published"
+  say "out/release/$version is ready, and nothing was published. This run took $((SECONDS / 60)) minutes"
 }

@@ -76,12 +76,23 @@ stop_tests() {
 # run_each "PROJECT …": those that no other worker has taken.
 run_each() {
   local project
-  for project in $1; do if mkdir "$work/$project" 2>/dev/null; then run_project "$project"; fi; done
+  for project in $1; do if mkdir "$work/$project" 2>/dev/null; then run_unless_passed "$project"; fi; done
+}
+
+# A release names a folder in ETCD_TEST_RESULTS. It keeps the results of the projects that pass, and those do not run again.
+run_unless_passed() {
+  if [ -z "${ETCD_TEST_RESULTS:-}" ]; then run_project "$1"; return; fi
+  local kept=$ETCD_TEST_RESULTS/$1 errors bad
+  if [ -s "$kept" ]; then say "$1: passed before"; cp "$kept" "$work/$1/result"; touch "$work/$1/log"; return; fi
+  run_project "$1"
+  read -r _ errors bad _ <"$work/$1/result"
+  if [ $((errors + bad)) -eq 0 ]; then cp "$work/$1/result" "$kept"; fi
 }
 
 # Lines "PROJECT CLASS[.TEST]" of the tests that this run leaves out.
 list_left_out() {
   if [ "$size" = quick ]; then cat tests/quick.txt; fi
+  if [ -n "${ETCD_TEST_NO_TRIALS:-}" ]; then printf 'Packaging %s\n' AnsibleTests KubeletTests; fi
   if [ -n "${test_share:-}" ]; then awk -v share="$test_share" '/^[0-9]/ && $1 != share { print $2, $3 }' tests/rotating.txt; fi
 }
 

@@ -78,6 +78,8 @@ internal sealed class TestNetwork : IDisposable
         for (int host = 0; host < _hosts; host++)
         {
             Calm(host);
+            // A socket with unsent data keeps its namespace alive for minutes, and the next test needs this link's name.
+            TryIp("link", "del", Line(host));
             TryIp("netns", "del", Namespace(host));
         }
         TryIp("link", "del", _name);

@@ -6,6 +6,9 @@ projects_that_run_alone=" Crash Interop Year "
 # These need a calm machine too, but leave most of it idle. They run beside each other.
 projects_that_run_together=" Consumers Setup Documents "
 
+# A long test of these takes the whole machine. With --long they run alone, and one test at a time.
+projects_with_heavy_long_tests=" Consumers "
+
 # These wait for timeouts, and use a third to a half of a core. One more worker runs them beside the others.
 projects_that_mostly_wait=" Etcd.Server.Tests Etcd.Grpc.Server.Tests Etcd.Archive.Stores.Tests Etcd.Client.Extensions.Tests "
 projects_that_mostly_wait+="Etcd.Client.Tests Etcd.Peer.Tests "
@@ -29,7 +32,7 @@ run_tests() {
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 ETCD_TEST_SIZE=$size
   for project in $projects_that_mostly_wait $projects_that_start_first $projects; do
     if ! grep -qxF "$project" <<<"$projects"; then continue; fi
-    if [[ $projects_that_run_alone == *" $project "* ]]; then alone+=" $project"
+    if [[ $projects_that_run_alone == *" $project "* ]] || is_heavy "$project"; then alone+=" $project"
     elif [[ $projects_that_run_together == *" $project "* ]]; then together+=" $project"
     elif [[ $projects_that_mostly_wait == *" $project "* ]]; then waiting+=" $project"
     else side_by_side+=" $project"; fi
@@ -59,6 +62,8 @@ run_tests() {
   printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
   [ "$failed" -eq 0 ]
 }
+
+is_heavy() { [[ $size == long && $projects_with_heavy_long_tests == *" $1 "* ]]; }
 
 # Each failed test with the start of its message once more: the reader of a long output looks at its end.
 repeat_failures() { grep -haE -A 12 '\[FAIL\]$' "$@" | cut -c -400 || true; }
@@ -112,6 +117,7 @@ run_project() {
     if [ "$project" != "$name" ]; then continue; fi
     case $left_out in *.*) filters+=(-method- "*.$left_out") ;; ?*) filters+=(-class- "*.$left_out") ;; esac
   done < <(list_left_out)
+  if is_heavy "$name"; then filters+=(-parallel none); fi
   if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 $seconds); fi
   case $projects_with_a_private_network in *" $name "*)
     local private=(unshare --net)

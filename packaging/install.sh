@@ -58,6 +58,7 @@ find bin lib share ! -type d | while read -r file; do
 done
 escaped=$(printf '%s' "$prefix" | sed 's/[&:\\]/\\&/g')
 sed -i "s:^ExecStart=/usr/bin/etcd:ExecStart=\"$escaped/bin/etcd\":" "$unit"
+sed -i "s:^Documentation=file\:/usr\(.*\):Documentation=\"file\:$escaped\1\":" "$unit"
 
 echo "Installed in $prefix."
 # The programs open it when they first need it, so the check above does not notice.

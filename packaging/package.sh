@@ -345,7 +345,7 @@ main() {
   { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
   image=localhost/etcd:$("$packaging/version.sh" image-tag)
   SOURCE_DATE_EPOCH=$(date -d "${date:-1970-01-01}" +%s); export SOURCE_DATE_EPOCH
-  maintainer=$(git -C "$root" log -1 --format='%an <%ae>' 2>/dev/null) || maintainer='unknown <root@localhost>'
+  maintainer=${PACKAGE_MAINTAINER:-$(git -C "$root" log -1 --format='%an <%ae>' 2>/dev/null)} || maintainer='unknown <root@localhost>'
 
   umask 022
   work=$(mktemp -d)

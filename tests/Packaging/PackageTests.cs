@@ -65,6 +65,9 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
         Assert.Contains($"Installed in {prefix}.", said, StringComparison.Ordinal);
         Assert.Equal("etcdctl get a\n", RealTool.Run(Path.Combine(prefix, "bin", "etcdctl"), ["get", "a"]).Succeeded().Output);
         Assert.Contains($"ExecStart=\"{prefix}/bin/etcd\"", File.ReadAllText(Path.Combine(prefix, "lib/systemd/system/etcd.service")), StringComparison.Ordinal);
+        string manual = $"{prefix}/share/doc/etcd/docs/README.md";
+        Assert.Contains($"Documentation=\"file:{manual}\"", File.ReadAllLines(Path.Combine(prefix, "lib/systemd/system/etcd.service")));
+        Assert.True(File.Exists(manual));
         File.WriteAllText(Path.Combine(prefix, "bin", "mine"), "");
         RealTool.Run(install, ["--prefix", prefix]).Succeeded(); // A second installation.
         RealTool.Run(install, ["--prefix", prefix, "--remove"]).Succeeded();

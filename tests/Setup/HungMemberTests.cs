@@ -5,7 +5,7 @@ namespace Setup;
 public sealed class HungMemberTests
 {
     [Fact(Explicit = true)]
-    public async Task MoveLeader_ToAHungMember_BlamesThatMember()
+    public async Task DoctorAndMoveLeader_WithAHungMember_BlameThatMember()
     {
         using var site = new Machines();
         await site.InitAsync("a", 1, "");
@@ -16,6 +16,9 @@ public sealed class HungMemberTests
             await site.UntilAsync(As("a", "member list"), $".{host}:2379, false");
         }
         await site.RunAsync($"{As("a", "move-leader a")} && kill -STOP $(cat c.pid)");
+
+        // Doctor waits 5 s for its metrics and 5 s for its status, and does so only once.
+        await site.FailAsync("(. ./a/etcdctl.env && timeout 19 etcdctl doctor)", "member c does not answer", "resume or restart it");
 
         // The hung member is the first endpoint in its own folder.
         await site.FailAsync(As("c", "move-leader c --command-timeout 5s"), "far behind");

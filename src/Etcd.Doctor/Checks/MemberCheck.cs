@@ -39,7 +39,7 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Error, $"member {member.Title} does not answer at {member.Endpoint}: {problem}")
             {
                 Member = member.Title,
-                Fix = member.FailsTls || member.IsAnother ? "" : AdviceToWait(facts),
+                Fix = member.FailsTls || member.IsAnother ? "" : AdviceOnSilence(member, facts),
                 Cure = member.FailsTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}")
                     : member.IsAnother ? Cures.ReadLog
                     : Cures.StartService,
@@ -153,6 +153,12 @@ internal static class MemberCheck
             ? "unless a member is joining there, take it out of --endpoints, also at the clients. Keep a former member stopped"
             : "clients that use it see other data: take it out of their endpoints, and stop it if it is a former member",
         Cure = cures.Anywhere("member", "list", "--write-out=table"),
+    };
+
+    private static string AdviceOnSilence(MemberFacts member, ClusterFacts facts) => AdviceToWait(facts) switch
+    {
+        "" when member.TimesOut => "check its machine and the firewall. If its process is paused or hangs, resume or restart it",
+        var advice => advice,
     };
 
     private static string AdviceToWait(ClusterFacts facts)

@@ -132,6 +132,9 @@ public sealed record MemberFacts
     internal bool FailsTls => Problem is { } problem
         && (problem.Contains("certificate", StringComparison.Ordinal) || problem.Contains("tls", StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>It neither responds nor refuses the connection.</summary>
+    internal bool TimesOut => Problem?.StartsWith(Reading.MemberReader.TimedOut, StringComparison.Ordinal) == true;
+
     /// <summary>Its URL leads to another member: it was restored, or has lost its data and founded a cluster of its own.</summary>
     internal bool IsAnother => Problem?.StartsWith(Reading.MemberReader.AnotherMember, StringComparison.Ordinal) == true;
 

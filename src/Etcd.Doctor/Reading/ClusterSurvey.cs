@@ -120,7 +120,10 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         MemberFacts facts = known;
         foreach (string url in member.ClientURLs)
         {
-            facts = await ReadAsync(known with { Endpoint = url }, cancellationToken);
+            // Asking a hung member again would only double the wait.
+            facts = given.FirstOrDefault(one => one.Endpoint == url) is { TimesOut: true, Metrics.IsEmpty: true, WhyUnseen: null } silent
+                ? known with { Endpoint = url, Problem = silent.Problem }
+                : await ReadAsync(known with { Endpoint = url }, cancellationToken);
             if (facts.Answers)
                 break;
         }
@@ -187,7 +190,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return facts with { Problem = facts.Problem ?? $"no answer within {limit.TotalSeconds:0} s" };
+            return facts with { Problem = facts.Problem ?? $"{MemberReader.TimedOut} {limit.TotalSeconds:0} s" };
         }
     }
 

@@ -17,7 +17,7 @@ namespace Etcd.Doctor.Reading;
 /// <remarks>Thread-safe. Over HTTP it sends no token or password.</remarks>
 public sealed class MemberReader : IDisposable
 {
-    internal const string Refused = "connection refused", AnotherMember = "another member answers there";
+    internal const string Refused = "connection refused", AnotherMember = "another member answers there", TimedOut = "no answer within";
 
     // Ours are 60 KB, and those of a member with many clients a few hundred.
     private const int MostBytes = 16 << 20;
@@ -53,7 +53,7 @@ public sealed class MemberReader : IDisposable
     /// right to.</summary>
     public Func<string, MetricsRequest, CancellationToken, Task<MetricsResponse?>>? AskOverGrpc { get; init; }
 
-    private string Silence => $"no answer within {_patience.TotalSeconds:0} s";
+    private string Silence => $"{TimedOut} {_patience.TotalSeconds:0} s";
 
     /// <summary>Completes what is known of a member with what it says. Never throws for a member's faults: they are its <see cref="MemberFacts.Problem"/>.</summary>
     /// <param name="known">With its endpoint, a URL.</param>

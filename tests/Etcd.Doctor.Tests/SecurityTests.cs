@@ -115,6 +115,13 @@ public sealed class SecurityTests
     }
 
     [Fact]
+    public void Fix_ChangesTheMembersUser_SaysThatItComesLast()
+    {
+        SecurityReport report = With(static r => (r.Process.User, r.Files[1].Owner) = ("root", "root"));
+        Assert.StartsWith("do this last", Item(report, "data-dir-owner").Observations[0].Fix?.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Fix_OwnerOfTheData_IncludesTheAuditLogsState()
     {
         Fix? fix = Item(With(s_faults["data-dir-owner"]), "data-dir-owner").Observations.Select(static seen => seen.Fix).First();

@@ -72,7 +72,8 @@ internal static class FileRules
             return NotChecked($"{Owners(foreign[..1])}, and these IDs have no names where the member runs");
         string advice = report.Process.User == "etcd"
             ? "give it to etcd"
-            : "stop the member, run the command, give the user etcd its settings, keys, certificates and logs, and start it as that user";
+            : $"do this last, because the other fixes assume that the member runs as {report.Process.User}. Stop the member, "
+                + "run the command, give the user etcd its settings, keys, certificates and logs, and start it as that user";
         string directories = Fixes.Paths(files.Where(static file => file.Kind == Kind.DataDirectory));
         return Failed(Owners([named]), Fixes.Local(advice,
         [

@@ -101,7 +101,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     private static Finding OnlyLearners(Cures cures) =>
         new("access", Severity.Warning, "only a learner responds, and it cannot tell whether the cluster has a quorum")
         {
-            Fix = "add the voters to --endpoints. If they are lost for good, see docs/recover/recover.md",
+            Fix = "check that --endpoints includes the voters. If they are lost for good, see docs/recover/recover.md",
             Cure = cures.Anywhere("endpoint", "status"),
         };
 }

@@ -1,5 +1,3 @@
-using Etcd.Pki.Text;
-
 namespace Etcd.Doctor;
 
 /// <summary>Adds a note to doctor's commands for the packaged service if the members may run without that service.</summary>
@@ -15,14 +13,16 @@ public static class ServiceCommands
         string settings = Path.GetFullPath(Path.Combine(certificate, "..", "..", "etcd.yaml"));
         if (certificate.Length == 0 || settings == PackagedSettings || !File.Exists(settings))
             return diagnosis;
-        string note = "a member that was set up with --dir has no systemd unit: it logs to its standard error, and its command is "
-            + $"`etcd --config-file DIR/etcd.yaml`, such as {ShellWord.Quote(settings)}";
         return diagnosis with { Findings = [.. diagnosis.Findings.Select(AddNote)] };
-
-        Finding AddNote(Finding finding) =>
-            NeedsUnit(finding.Cure) ? finding with { Fix = finding.Fix.Length == 0 ? note : $"{finding.Fix}; {note}" } : finding;
     }
 
-    private static bool NeedsUnit(string command) =>
-        command.Contains("systemctl ", StringComparison.Ordinal) || command.Contains("journalctl --unit", StringComparison.Ordinal);
+    private static Finding AddNote(Finding finding)
+    {
+        bool usesUnit = finding.Cure.Contains("systemctl ", StringComparison.Ordinal);
+        if (!usesUnit && !finding.Cure.Contains("journalctl --unit", StringComparison.Ordinal))
+            return finding;
+        string note = "if the member was set up with --dir, "
+            + (usesUnit ? "run `etcd --config-file DIR/etcd.yaml` instead of systemctl" : "read its standard error instead of the journal");
+        return finding with { Fix = finding.Fix.Length == 0 ? note : $"{finding.Fix}; {note}" };
+    }
 }

@@ -16,7 +16,7 @@ public sealed class ServiceCommandsTests
 
         Assert.Same(diagnosis, ServiceCommands.Adapt(diagnosis, certificate: ""));
         Finding found = Assert.Single(ServiceCommands.Adapt(diagnosis, certificate).Findings);
-        Assert.EndsWith($"`etcd --config-file DIR/etcd.yaml`, such as {settings}", found.Fix, StringComparison.Ordinal);
+        Assert.Equal("if the member was set up with --dir, run `etcd --config-file DIR/etcd.yaml` instead of systemctl", found.Fix);
         Assert.Equal(Cures.StartService, found.Cure);
     }
 }

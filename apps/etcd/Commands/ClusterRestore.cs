@@ -102,8 +102,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     {
         if (await _job!.FenceAsync(run.Interrupted) is [_, ..] fenced)
         {
-            _report.Add($"  fence     set for timeline {string.Join(" and ", fenced)}: the old cluster stops taking writes when it sees "
-                + "the archive again");
+            _report.Add($"  fence     set for timeline {string.Join(", ", fenced)}: each earlier cluster of this archive stops taking "
+                + "writes when it reads the fence");
         }
         IReadOnlyList<string> asides = _job.Complete(folder.IsPackaged ? FileOwner.Find("etcd") : null);
         return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")));

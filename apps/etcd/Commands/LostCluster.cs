@@ -20,7 +20,8 @@ internal static class LostCluster
             throw new BootException(
                 $"the cluster seems to be alive: the port of {string.Join(", ", running)} is open",
                 "for a drill, add --copy --dir drill. If a member has survived, stop it and run `etcdutl recover` there, "
-                + "which takes the newer of its data and the archive. If that is another server, add --force");
+                + "which takes the newer of its data and the archive. If that is another server, add --force. "
+                + "If you cannot stop the old members, see docs/recover/replace-a-site.md");
         }
     }
 

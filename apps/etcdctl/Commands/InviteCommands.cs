@@ -73,8 +73,8 @@ internal static class InviteCommands
 
     /// <param name="hasStarted">If it has not, it has the keys only if <c>etcd join</c> added it and ran to its end.</param>
     public static void WarnOfKeys(Invocation invocation, bool hasStarted) => invocation.Terminal.Error.WriteLine(hasStarted
-        ? "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them, which cuts off "
-            + "every client: etcdctl pki rotate --stolen"
+        ? "The removed member's disk has the keys of the CAs. If somebody else may have that disk, replace the CAs. "
+            + "Every client then needs a new certificate: etcdctl pki rotate --stolen"
         : "The removed member never started. If `etcd join` was run for it, delete the ca folder that the command wrote on that machine.");
 
     private static Flag TtlFlag() => Flag.Duration(Ttl, TimeSpan.FromMinutes(15), "How long the token can be used, at most 24h");

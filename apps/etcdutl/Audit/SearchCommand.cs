@@ -96,11 +96,11 @@ internal static class SearchCommand
         Place[] places = [.. found.Matches.Where(static match => !match.IsVerified).Select(static match => match.Place)];
         if (places.Length > 0)
         {
-            yield return $"warning: no signature vouches for {Plural.Of(places.Length, "line")} of these: "
+            yield return $"warning: the result has {Plural.Of(places.Length, "line")} that no signature covers: "
                 + string.Join(", ", places.Take(ShownPlaces)) + (places.Length > ShownPlaces ? " and more" : "");
         }
         if (evidence.IsEmpty && found.Matches.Count > places.Length)
-            yield return $"note: whose keys signed these lines was not checked; give {Evidence.FlagNames}";
+            yield return $"note: to check that the signatures are those of your members, give {Evidence.FlagNames}";
     }
 
     private static byte[]? BytesOf(Invocation invocation, string flag) => !invocation.Flags.IsChanged(flag) ? null

@@ -86,7 +86,7 @@ internal static class RecoveryText
         ulong[] compared = [.. all.Where(static each => !each.HasLostEntries).Select(static each => each.MemberId)];
         string absent = string.Join(", ", voters.Where(voter => !compared.Contains(voter.Id)).Select(TitleOf));
         if (!SurvivorChoice.MeetEveryQuorum(compared, [.. voters.Select(static voter => voter.Id)]))
-            yield return $"  uncertain  {absent} could commit writes without these survivors, so this data may be incomplete";
+            yield return $"  uncertain  {absent} may have committed writes that this data lacks";
         else if (source.HasUncommittedMembership)
             yield return "  uncertain  the membership was changing, so members that are not compared here may have had later writes";
         else if (fresher.Length == 0)
@@ -121,8 +121,8 @@ internal static class RecoveryText
                 : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(urls)}{remark}";
         }
         yield return own is { ManagesCertificates: true }
-            ? "The lost machines' disks have the CAs' keys. Unless they were wiped, end with this, which cuts off every client: "
-                + "etcdctl pki rotate --stolen"
+            ? "The lost machines' disks have the CAs' keys. If somebody else may have those disks, replace the CAs afterwards. "
+                + "Every client then needs a new certificate: etcdctl pki rotate --stolen"
             : "Promote each with `etcdctl member promote ID` before adding the next, unless --auto-promote-learners does.";
     }
 

@@ -92,7 +92,7 @@ internal static class ArchiveHealth
         }
         return status.Spans.Count > 0 ? []
             : !status.IsRead
-                ? [new(Writing, HealthLevel.Unknown, "has not found its timeline in the archive yet", "its content is unknown", Wait)]
+                ? [new(Writing, HealthLevel.Unknown, "has not found its data in the archive yet", "the backup is unconfirmed", Wait)]
                 : [new(Writing, HealthLevel.Warning, "has no complete base in its archive yet", "nothing can be restored yet", Wait)];
     }
 

@@ -67,7 +67,7 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         long last = timeline.Head.Sequence, first = timeline.Bases.Count > 0 ? timeline.Bases[0].Anchor.Sequence : last;
         long oldest = await FindSegmentAsync(1, cancellationToken);
         if (oldest < first)
-            _doubts.Add($"segments {oldest} to {first - 1} were not read: the archive has no earlier base to replay them from");
+            _doubts.Add($"segments {oldest} to {first - 1} were not checked, because they are older than the first full copy");
         // Damage ends one pass, and the next begins after it.
         for (long next = first; next <= last;)
         {

@@ -45,9 +45,8 @@ internal static class ReportedCheck
         if (facts.Leader is not null && facts.Answering.Any(static member => member.RenewsCertificates)
             && !facts.Answering.Any(static member => member.Metrics.Sum("etcd_archive_keeps_cas") > 0))
         {
-            yield return "whether you have a copy of the CAs: only an encrypted archive keeps them, and no member has confirmed "
-                + "that so far. Copy a member's --ca-dir to a safe place, again after each rotation, or all clients need new files when "
-                + "all machines are lost";
+            yield return "whether you have a copy of the CAs. You need one if all machines are lost, and no member reports that the "
+                + "archive has them. Unless your archive is encrypted, copy a member's --ca-dir to a safe place, again after each rotation";
         }
     }
 

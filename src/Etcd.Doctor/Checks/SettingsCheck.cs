@@ -20,7 +20,7 @@ internal static class SettingsCheck
             if (values.Length == 1)
                 continue;
             MemberFacts odd = values[0].First();
-            string where = string.Join("; ", values.Select(static same => $"{same.Key} on {Names(same)}"));
+            string where = string.Join("; ", values.Select(static same => $"{Describe(same.Key)} on {Names(same)}"));
             yield return new Finding(Name, Severity.Warning, $"the members differ in --{setting.Key}: {where}")
             {
                 Member = values[0].Count() == 1 ? odd.Title : "",
@@ -34,6 +34,10 @@ internal static class SettingsCheck
         .Where(static sample => sample.Label("value").StartsWith("jwt HS", StringComparison.Ordinal)).Skip(1).Any()
             ? ["whether all members have the same secret in --auth-token"]
             : [];
+
+    /// <summary>A member reports a list only by its checksum, because its metrics may be public.</summary>
+    private static string Describe(string value) =>
+        value.Split(' ') is ["list", var checksum] ? $"a list with the checksum {checksum}" : value;
 
     private static string Names(IEnumerable<MemberFacts> members) =>
         string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal));

@@ -35,7 +35,8 @@ internal static class ArchiveActivity
             {
                 throw new OfflineException(
                     $"the cluster is alive: it still writes to {store.Url} (timeline {name.Number}, cluster {name.ClusterId:x})",
-                    "to replace it, stop all its members. To add this machine to it, run `etcdctl member invite NAME` there. "
+                    "to replace it, stop all its members, or see docs/recover/replace-a-site.md if you cannot. "
+                    + "To add this machine to it, run `etcdctl member invite NAME` there. "
                     + "For a drill, run `etcd init --from` with --copy --dir drill");
             }
             if (hasWaited)

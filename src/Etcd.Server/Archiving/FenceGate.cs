@@ -42,7 +42,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
 
     /// <summary>Null unless the cluster is fenced.</summary>
     public ArchiveProblem? Problem => !IsClosed ? null : new(
-        "this cluster is fenced: `etcd init --from --fence` has replaced it" + (_seen is [.., var last] ? $" with {last.Successor}" : ""),
+        "`etcd init --from --fence` has fenced this cluster and replaced it" + (_seen is [.., var last] ? $" with {last.Successor}" : ""),
         Fix);
 
     private IEnumerable<string> Unrecorded => InForce.Where(id => !auth.Current.Roles.ContainsKey(_roles.Fenced(id)));

@@ -131,7 +131,7 @@ public sealed class RecoverCommandTests : IDisposable
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(reason, result.Error, StringComparison.Ordinal);
-        Assert.Matches("uncertain  m[23], m[23] could commit writes", result.Output);
+        Assert.Matches("uncertain  m[23], m[23] may have committed writes", result.Output);
         Assert.Equal(before, Listing(_folder.Path));
     }
 

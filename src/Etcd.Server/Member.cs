@@ -233,7 +233,7 @@ public sealed class Member : IMember, IAsyncDisposable
             _fencedCalls.CompactAsLeaderAsync,
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
-        var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
+        var purger = new FilePurger(files, booted.Log, booted.Start.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
         _rooms.Backend.Discard = purger.Discard;
         _upkeep = new Upkeep(
             _rooms, booted.Damage, purger, reserve, _noSpace, applyInbox, options, observer, _end, _jobs, clock, log, stopping);

@@ -45,7 +45,7 @@ public sealed class WriteAheadLog : IDisposable
     private long _tailOffset;
     private long _zeroedTo;
     private int _meanWriteBytes;
-    private ulong _snapshotIndex;
+    private ulong _snapshotIndex, _releasedIndex;
     private WalFailedException? _failure;
     private bool _isDisposed;
 
@@ -78,6 +78,9 @@ public sealed class WriteAheadLog : IDisposable
 
     /// <summary>Of the last snapshot that was saved since the log was opened; 0 if there is none.</summary>
     public ulong SnapshotIndex => Volatile.Read(ref _snapshotIndex);
+
+    /// <summary>Of the snapshot that <see cref="ReleaseLockTo"/> was last called for; 0 if there is none.</summary>
+    public ulong ReleasedIndex => Volatile.Read(ref _releasedIndex);
 
     /// <summary>The index in the name of the last segment.</summary>
     public ulong TailFirstIndex
@@ -320,6 +323,7 @@ public sealed class WriteAheadLog : IDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             _segments.ReleaseTo(index);
+            _releasedIndex = index;
         }
     }
 

@@ -4,15 +4,16 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server.CatchingUp;
 using Etcd.Wal;
-using Etcd.Wal.Indexing;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Workers;
 
 /// <summary>Deletes the oldest log segments, snapshots and received databases when there are more than the member keeps, and frees a
 /// database that was replaced. A loop of its own.</summary>
+/// <param name="startIndex">Of the snapshot from which the member has started.</param>
 internal sealed class FilePurger(
-    IFileSystem files, EntryIndex entries, SegmentHold hold, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log,
-    CancellationToken stopping) : IDisposable
+    IFileSystem files, WriteAheadLog wal, ulong startIndex, SegmentHold hold, MemberOptions options, MemberEnd end, TimeProvider clock,
+    Logger log, CancellationToken stopping) : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
@@ -102,17 +103,27 @@ internal sealed class FilePurger(
     {
         try
         {
-            Purge(options.SnapDirectory, PurgeKind.Databases, options.MaxSnapshotFiles);
-            Purge(options.SnapDirectory, PurgeKind.Snapshots, options.MaxSnapshotFiles);
+            PurgeSnapshots();
             string? held = hold.FindOldest(files.FreeBytes(options.LogDirectory));
             _holdsSegments = held is not null;
             if (Purge(options.LogDirectory, PurgeKind.Segments, options.MaxWalFiles, beforeClosing, held) is [.., var newest])
-                entries.Forget(newest);
+                wal.Index.Forget(newest);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             log.Warn("failed to purge files", LogField.Error(exception));
         }
+    }
+
+    /// <summary>Keeps the files of the snapshot from which the next start would begin. They may not be the newest, because a snapshot
+    /// counts only once the log has recorded it.</summary>
+    private void PurgeSnapshots()
+    {
+        ulong needed = Math.Max(startIndex, wal.ReleasedIndex);
+        string database = new SnapshotDirectory(files, options.SnapDirectory).DatabasePath(needed);
+        string? snapshot = files.List(options.SnapDirectory).FirstOrDefault(name => SnapshotDirectory.IndexOf(name) >= needed);
+        Purge(options.SnapDirectory, PurgeKind.Databases, options.MaxSnapshotFiles, keptPath: database);
+        Purge(options.SnapDirectory, PurgeKind.Snapshots, options.MaxSnapshotFiles, keptPath: snapshot);
     }
 
     /// <returns>The paths deleted.</returns>

@@ -52,7 +52,7 @@ public sealed class SegmentHoldTests : IDisposable
         hold.Follow([At(ProgressState.Probe, 0, next: 4)]);
         _log.ReleaseLockTo(10);
         var end = new MemberEnd(Logger.None);
-        using var purger = new FilePurger(_disk, _log.Index, hold, options, end, TimeProvider.System, Logger.None, CancellationToken.None);
+        using var purger = new FilePurger(_disk, _log, 0, hold, options, end, TimeProvider.System, Logger.None, CancellationToken.None);
         purger.Start();
         Assert.InRange(Segments(), 8, 9);
 

@@ -1,5 +1,9 @@
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Raft;
 using Etcd.Server.Tests.Clusters;
 using Etcd.TestKit.Cluster;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Tests.Workers;
 
@@ -28,6 +32,26 @@ public sealed class FilePurgerTests
         string[] kept = NamesIn(member.LogDirectory, "*.wal");
         Assert.DoesNotContain(segments[0], kept);
         Assert.Subset(kept.ToHashSet(), segments[^2..].ToHashSet());
+    }
+
+    /// <summary>A crash leaves such a file if the member had written it, but not yet its record in the log.</summary>
+    [Fact]
+    public async Task Start_WithANewerSnapshotThatTheLogLacks_KeepsTheOneThatItNeeds()
+    {
+        MemberOptions? member = null;
+        await using var cluster = new TestCluster { Settings = options => member = options with { SnapshotCount = 20 } };
+        await cluster.StartAsync("a");
+        for (int i = 0; i < 800 && NamesIn(member!.SnapDirectory, "*.snap").Length < 3; i++)
+            await cluster["a"].PutAsync("k");
+        await cluster.StopAsync("a");
+        ulong needed = WalReader.ValidSnapshots(RealFileSystem.Instance, member!.LogDirectory)[^1].Index;
+        var directory = new SnapshotDirectory(RealFileSystem.Instance, member.SnapDirectory);
+        Snapshot newest = directory.LoadNewest(valid: null).Snapshot!;
+        directory.Save(newest with { Metadata = newest.Metadata with { Index = 900 } });
+
+        await cluster.StartOneAsync("a", "", settings: static options => options with { SnapshotCount = 999, MaxSnapshotFiles = 1 });
+
+        Assert.Equal(needed, SnapshotDirectory.IndexOf(NamesIn(member.SnapDirectory, "*.snap")[0]));
     }
 
     private static string[] NamesIn(string directory, string pattern) => [.. Directory.GetFiles(directory, pattern).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];

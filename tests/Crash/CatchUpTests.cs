@@ -75,7 +75,9 @@ public sealed class CatchUpTests
 
         cluster.Start(follower);
         await WaitForLineAsync(follower, "receiving database snapshot");
-        cluster.Network.Cut(follower.Host, leader.Host);
+        // A member that still reached the follower would become the leader, and send a snapshot of its own.
+        foreach (MemberProcess other in cluster.Members.Skip(1))
+            cluster.Network.Cut(follower.Host, other.Host);
         await WriteAsync(cluster, leader, megabytes: 200);
         await WaitForLineAsync(leader, "a database snapshot is interrupted");
         cluster.Repair();

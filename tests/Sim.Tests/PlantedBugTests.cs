@@ -60,7 +60,7 @@ public sealed class PlantedBugTests
             IReadOnlyList<Finding> findings = ClusterRun.Run(plan).Findings;
             if (findings.Any(finding => finding.Check == check))
                 return;
-            others.AddRange(findings.Take(1).Select(finding => $"seed {seed}: {finding}"));
+            others.AddRange(findings.Take(1).Where(finding => !Predicts(finding, check)).Select(finding => $"seed {seed}: {finding}"));
         }
         Assert.Fail($"no seed found {bug} as \"{check}\"\n{string.Join('\n', others)}");
     }
@@ -87,6 +87,10 @@ public sealed class PlantedBugTests
         Assert.True(Same(plan, again), again.Command);
         Assert.Equal(plan.Faults, again.Faults);
     }
+
+    /// <summary>The check of a lease's checkpoint ends a run before the lease can end early, so it is no other promise.</summary>
+    private static bool Predicts(Finding finding, string check) =>
+        (finding.Check, check) is ("lease: checkpoint undoes a renewal", "lease: ended early");
 
     private static bool Same(RunPlan one, RunPlan other) =>
         (one.Seed, one.Members, one.Clients, one.Load, one.Bug) == (other.Seed, other.Members, other.Clients, other.Load, other.Bug);

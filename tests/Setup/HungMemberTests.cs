@@ -18,7 +18,8 @@ public sealed class HungMemberTests
         await site.RunAsync($"{As("a", "move-leader a")} && kill -STOP $(cat c.pid)");
 
         // Doctor waits 5 s for its metrics and 5 s for its status, and does so only once.
-        await site.FailAsync("(. ./a/etcdctl.env && timeout 19 etcdctl doctor)", "member c does not answer", "resume or restart it");
+        await site.FailAsync(
+            "(. ./a/etcdctl.env && timeout 19 etcdctl doctor --command-timeout 5s)", "member c does not answer", "resume or restart it");
 
         // The hung member is the first endpoint in its own folder.
         await site.FailAsync(As("c", "move-leader c --command-timeout 5s"), "far behind");

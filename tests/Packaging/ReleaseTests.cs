@@ -1,0 +1,38 @@
+using Etcd.TestKit;
+
+namespace Packaging;
+
+/// <summary>How packaging/release.sh runs its steps, with steps that only write their names.</summary>
+public sealed class ReleaseTests
+{
+    private const string TwoWorkers = """
+        set -euo pipefail
+        source "$0"
+        steps=$1
+        cd "$steps"
+        say() { :; }
+        fail() { echo "$*"; exit 1; }
+        run() { echo "$1" >>ran; [ ! -e "$1.broken" ]; }
+        worker() { for name in a b c; do step $name run $name; done; }
+        rm -rf taken ran
+        mkdir taken
+        side_by_side worker worker
+        sort ran | xargs
+        exit_unless_all_passed
+        """;
+
+    [Fact]
+    public void FailedStep_FailsTheReleaseAfterTheOthers_AndIsTheOnlyOneRepeated()
+    {
+        using var folder = new TempDirectory();
+        ToolResult Release() => RealTool.Run("/bin/bash", ["-c", TwoWorkers, Path.Combine(Packages.Sources, "release.sh"), folder.Path]);
+        File.WriteAllText(folder.Combine("a.broken"), "");
+
+        ToolResult first = Release();
+
+        Assert.Equal(1, first.ExitCode);
+        Assert.StartsWith("a b c\nthese steps failed: a.", first.Output, StringComparison.Ordinal);
+        File.Delete(folder.Combine("a.broken"));
+        Assert.Equal("a\n", Release().Succeeded().Output);
+    }
+}

@@ -32,6 +32,20 @@ public sealed class SickDiskTests(ITestOutputHelper output)
         Assert.Equal(1, result.ExitCode);
     }
 
+    /// <summary>The steps of docs/operate/slow-members.md.</summary>
+    [Fact(Explicit = true)]
+    public async Task Doctor_AfterTenListsOfAlarms_FindsTheSlowDiskOfAnIdleCluster()
+    {
+        using TestCluster cluster = await TestCluster.StartAsync(3, Programs.Ours, HostKind.VolatileDisk);
+        MemberProcess leader = (await cluster.LeaderAsync())!, sick = cluster.Members[(leader.Host + 1) % 3];
+        sick.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(200));
+        const string Steps = """for i in $(seq 10); do "$@" alarm list; sleep 1; done; "$@" doctor""";
+
+        ToolResult result = RealTool.Run("/bin/sh", ["-c", Steps, "sh", OurProgram.Path("etcdctl"), "--endpoints", leader.Endpoint]);
+
+        Assert.Contains($"{sick.Name} has a slow disk", result.Output, StringComparison.Ordinal);
+    }
+
     [Fact(Explicit = true)]
     public async Task StrictAuditLog_ItsCheckpointHangsInTheDataDirectory_WritesGoOn()
     {

@@ -21,6 +21,8 @@ public sealed class FilePurgerTests
         await cluster.StopAsync("a");
         string[] snapshots = NamesIn(member!.SnapDirectory, "*.snap");
         string[] segments = NamesIn(member.LogDirectory, "*.wal");
+        // The stop may have come between the newest snapshot's file and its record.
+        ulong needed = RecordedIndex(member);
 
         // A snapshot during the replay would take the place of the newest old one.
         await cluster.StartOneAsync(
@@ -28,7 +30,9 @@ public sealed class FilePurgerTests
 
         // Only the old files count: the member may have written new ones by now. A slow disk leaves the snapshot that
         // the start needs more than two segments back, so how many stay is open, but never the oldest.
-        Assert.Equal(snapshots[^1..], NamesIn(member.SnapDirectory, "*.snap").Intersect(snapshots));
+        Assert.Equal(
+            snapshots.Where(name => SnapshotDirectory.IndexOf(name) >= needed),
+            NamesIn(member.SnapDirectory, "*.snap").Intersect(snapshots));
         string[] kept = NamesIn(member.LogDirectory, "*.wal");
         Assert.DoesNotContain(segments[0], kept);
         Assert.Subset(kept.ToHashSet(), segments[^2..].ToHashSet());
@@ -44,8 +48,8 @@ public sealed class FilePurgerTests
         for (int i = 0; i < 800 && NamesIn(member!.SnapDirectory, "*.snap").Length < 3; i++)
             await cluster["a"].PutAsync("k");
         await cluster.StopAsync("a");
-        ulong needed = WalReader.ValidSnapshots(RealFileSystem.Instance, member!.LogDirectory)[^1].Index;
-        var directory = new SnapshotDirectory(RealFileSystem.Instance, member.SnapDirectory);
+        ulong needed = RecordedIndex(member!);
+        var directory = new SnapshotDirectory(RealFileSystem.Instance, member!.SnapDirectory);
         Snapshot newest = directory.LoadNewest(valid: null).Snapshot!;
         directory.Save(newest with { Metadata = newest.Metadata with { Index = 900 } });
 
@@ -53,6 +57,9 @@ public sealed class FilePurgerTests
 
         Assert.Equal(needed, SnapshotDirectory.IndexOf(NamesIn(member.SnapDirectory, "*.snap")[0]));
     }
+
+    private static ulong RecordedIndex(MemberOptions member) =>
+        WalReader.ValidSnapshots(RealFileSystem.Instance, member.LogDirectory)[^1].Index;
 
     private static string[] NamesIn(string directory, string pattern) => [.. Directory.GetFiles(directory, pattern).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 }

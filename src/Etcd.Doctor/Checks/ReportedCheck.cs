@@ -46,7 +46,8 @@ internal static class ReportedCheck
             && !facts.Answering.Any(static member => member.Metrics.Sum("etcd_archive_keeps_cas") > 0))
         {
             yield return "whether you have a copy of the CAs. You need one if all machines are lost, and no member reports that the "
-                + "archive has them. Unless your archive is encrypted, copy a member's --ca-dir to a safe place, again after each rotation";
+                + "archive has them. Copy a member's --ca-dir to a safe place, again after each rotation. An encrypted archive "
+                + "makes that unnecessary once it works";
         }
     }
 

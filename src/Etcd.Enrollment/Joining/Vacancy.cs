@@ -103,7 +103,7 @@ internal sealed class Vacancy(IMember member)
         !member.IsStandby(learner.Id) && Invitation.IsIdOfRejoin(learner.IsStarted ? learner.Name : null, learner.Id);
 
     private static JoinException Settling(IEnumerable<StoredMember> recent) => new(
-        $"member {Names(recent)} has only just connected, and a change of members needs connections that have lasted 5 seconds",
+        $"members must be connected for 5 seconds before another one joins, and {Names(recent)} connected only just now",
         "if this goes on, it keeps losing its connection; see: etcdctl doctor",
         Outcome.Wait);
 

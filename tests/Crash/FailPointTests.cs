@@ -79,7 +79,8 @@ public sealed class FailPointTests(ITestOutputHelper output)
             for (int attempt = 0; attempt < Attempts && !died; attempt++)
             {
                 TimeSpan patience = s_reachLimit * Math.Pow(4, attempt);
-                died = await DieAtAsync(cluster, control, member, name, patience) || await DieBehindAsync(cluster, load, name);
+                died = await DieAtAsync(cluster, control, member, name, patience)
+                    || await DieBehindAsync(cluster, load, name, s_startLimit * Math.Pow(2, attempt));
                 await RecoverAsync(cluster, load);
             }
             if (died)
@@ -123,7 +124,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
 
     /// <summary>Lets the leader die, and die again when it comes back to a cluster that has gone on without it: it needs a snapshot, and
     /// a leader that was just elected does not keep old entries for anybody.</summary>
-    private static async Task<bool> DieBehindAsync(TestCluster cluster, Load load, string name)
+    private static async Task<bool> DieBehindAsync(TestCluster cluster, Load load, string name, TimeSpan patience)
     {
         await cluster.WaitUntilHealthyAsync(startsAgain: true); // One may have fallen late, and without two there is no majority.
         MemberProcess member = await cluster.LeaderAsync() ?? cluster.Members[0];
@@ -132,7 +133,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
         member.Kill();
         await load.ProgressAsync(ProgressBeyondTheLog, s_progressLimit);
         cluster.StartWith(member, $"{name}=panic");
-        bool died = await WaitForDeathAsync([member], s_startLimit) && HasPanicked(member, name);
+        bool died = await WaitForDeathAsync([member], patience) && HasPanicked(member, name);
         member.Kill(); // The place stays set in that process.
         return died;
     }

@@ -5,7 +5,10 @@
 # failed or was interrupted.
 step() {
   local began=$SECONDS
-  if ! mkdir "$steps/taken/$1" 2>/dev/null; then return 0; fi
+  if ! mkdir "$steps/taken/$1" 2>/dev/null; then
+    [ -d "$steps/taken/$1" ] || fail "$steps/taken/$1 cannot be created; check that the disk has room"
+    return 0
+  fi
   if [ -e "$steps/$1.passed" ]; then say "$1: passed before"; return; fi
   say "$1: started"
   if "${@:2}" >"$steps/$1.log" 2>&1 </dev/null; then
@@ -25,13 +28,14 @@ exit_unless_all_passed() {
 
 # side_by_side FUNCTION …: each in a process group of its own, so that an interruption reaches everything that it has started.
 side_by_side() {
-  local worker groups=()
+  local worker group groups=() status=0
   trap 'kill -- "${groups[@]}" 2>/dev/null || true; wait; exit 130' INT TERM HUP
   set -m
   for worker in "$@"; do "$worker" & groups+=("-$!"); done
   set +m
-  wait
+  for group in "${groups[@]}"; do wait "${group#-}" || status=$?; done
   trap - INT TERM HUP
+  return $status
 }
 
 # The trials are left out here, because later steps run them on the packages of the release.

@@ -35,4 +35,17 @@ public sealed class ReleaseTests
         File.Delete(folder.Combine("a.broken"));
         Assert.Equal("a\n", Release().Succeeded().Output);
     }
+
+    [Fact]
+    public void StepThatCannotBeRecorded_FailsTheRelease()
+    {
+        using var folder = new TempDirectory();
+        const string FullDisk = """mkdir() { [[ $1 != */c ]] && command mkdir "$1"; };""";
+
+        ToolResult result =
+            RealTool.Run("/bin/bash", ["-c", FullDisk + TwoWorkers, Path.Combine(Packages.Sources, "release.sh"), folder.Path]);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("taken/c cannot be created", result.Output, StringComparison.Ordinal);
+    }
 }

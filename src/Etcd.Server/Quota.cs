@@ -14,7 +14,7 @@ internal sealed class Quota(BatchingBackend backend) : IQuota
     public bool HasRoomAgain => IsLowEnough(backend.NeededBytes);
 
     /// <summary>There would be room again if pages that nobody reads any more were free, which takes a commit.</summary>
-    public bool NeedsCommit => !HasRoomAgain && IsLowEnough(backend.SizeInUseBytes - backend.PendingPageBytes);
+    public bool NeedsCommit => !HasRoomAgain && IsLowEnough(backend.LiveBytes);
 
     public bool HasRoomFor(long costBytes) => costBytes == 0 || backend.NeededBytes + costBytes < backend.QuotaBytes;
 

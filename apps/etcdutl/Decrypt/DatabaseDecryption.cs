@@ -27,7 +27,7 @@ internal static class DatabaseDecryption
     {
         MemberChecksums.Verify(files, path);
         using BatchingBackend backend = BatchingBackend.Open(files, path, new BackendOptions { Keys = keys }, TimeProvider.System);
-        PackedCopy.WarnIfShortOfRoom(files, path, backend.NeededBytes, "make room for a second database", log);
+        PackedCopy.WarnIfShortOfRoom(files, path, backend.LiveBytes, "make room for a second database", log);
         FileCleaning.Decrypt(backend);
     }
 }

@@ -49,8 +49,8 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
 
     private EncryptionProblem? FindLackOfRoom()
     {
-        _addedShare ??= (double)FileCleaning.BytesAddedByEncryption(backend) / backend.NeededBytes;
-        long added = backend.Key is null ? (long)(_addedShare * backend.NeededBytes) : 0, bytes = backend.NeededBytes + added;
+        _addedShare ??= (double)FileCleaning.BytesAddedByEncryption(backend) / backend.LiveBytes;
+        long added = backend.Key is null ? (long)(_addedShare * backend.LiveBytes) : 0, bytes = backend.LiveBytes + added;
         // The alarm would stop the writes of the whole cluster.
         if (added > 0 && bytes > backend.QuotaBytes - (backend.QuotaBytes / 20))
         {

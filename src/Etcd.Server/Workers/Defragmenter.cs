@@ -105,7 +105,7 @@ internal sealed class Defragmenter : IDisposable
     }
 
     // With what the next commits free: without writes, nothing else would tell.
-    private long FreeBytes => _backend.SizeBytes - _backend.SizeInUseBytes + _backend.PendingPageBytes;
+    private long FreeBytes => _backend.SizeBytes - _backend.LiveBytes;
 
     private bool IsSurplusWorthwhile() =>
         _options.Backend.ShrinksAutomatically && _options.LeastSurplusBytes > 0
@@ -177,7 +177,7 @@ internal sealed class Defragmenter : IDisposable
         FileCleaning.RewriteWithinQuota(_backend, FileCleaning.StepBytes, () => MvccStore.IsCompacting(_backend)).GetEnumerator();
 
     // The copy must not take the room that the log needs for its next segment.
-    private bool HasRoomForCopy => _reserve.HasFree(_backend.NeededBytes + (2 * _options.WalSegmentBytes));
+    private bool HasRoomForCopy => _reserve.HasFree(_backend.LiveBytes + (2 * _options.WalSegmentBytes));
 
     /// <param name="lackOfRoom">Why the copy gave up: the disk has filled since it began, or the database is near its quota.</param>
     private bool TryCopy(IEnumerator<long> steps, out IOException? lackOfRoom)

@@ -98,6 +98,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// can be megabytes. Quotas compare with this.</summary>
     public long NeededBytes => SizeInUseBytes - Math.Max(PendingPageBytes - PinnedPageBytes, 0);
 
+    /// <summary>The pages of the last commit, without those that only older readers see. A packed copy has no others.</summary>
+    public long LiveBytes => SizeInUseBytes - PendingPageBytes;
+
     /// <summary>From 80 % of the quota on operators are warned.</summary>
     public bool IsNearQuota => NeededBytes >= QuotaBytes * NearQuotaShare;
 

@@ -61,7 +61,7 @@ public sealed class Defragmentation : IDisposable
     {
         _lastCommits = 0;
         _roundBegan = _backend.SizeBytes;
-        long used = _backend.SizeInUseBytes - _backend.PendingPageBytes;
+        long used = _backend.LiveBytes;
         long spare = Math.Max(used / SpareShare, LeastSparePages * _backend.PageSizeBytes);
         _packer.Begin(used + spare + _keepFreeBytes, _isThorough ? 0 : used + _keepFreeBytes, _isThorough);
     }

@@ -23,10 +23,10 @@ public static class FileCleaning
     /// had left. The copy is deleted.</exception>
     public static IEnumerable<long> RewriteWithinQuota(BatchingBackend backend, long stepBytes, Func<bool> isCompactionWaiting)
     {
-        long before = backend.NeededBytes;
+        long before = backend.LiveBytes;
         foreach (long length in Rewrite(backend, stepBytes))
         {
-            long grown = backend.NeededBytes - before;
+            long grown = backend.LiveBytes - before;
             if (grown > stepBytes && backend.HasTakenHalfOfTheRoom(grown) && isCompactionWaiting())
                 throw new NearQuotaException($"it grew by {grown >> 20} MiB while a compaction waited for the copy, and nears its quota");
             yield return length;

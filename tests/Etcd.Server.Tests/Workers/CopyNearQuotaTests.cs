@@ -31,7 +31,7 @@ public sealed class CopyNearQuotaTests
         await defragmentation;
 
         Assert.Contains(log.All, static line => line.StartsWith("the database is packed in place", StringComparison.Ordinal));
-        await TestCluster.WaitUntilAsync(() => member.Backend.NeededBytes < Megabyte, "the compaction does not run");
+        await TestCluster.WaitUntilAsync(() => member.Rooms.Backend.LiveBytes < Megabyte, "the compaction does not run");
         Assert.False(member.Alarms.HasNoSpace);
     }
 
@@ -50,8 +50,11 @@ public sealed class CopyNearQuotaTests
 
         await FillBesideCopyAsync(member, executor);
         await TestCluster.WaitUntilAsync(() => executor.IsHeld, "the copy does not begin again");
-        Assert.InRange(member.Backend.NeededBytes, 0, 4 * Megabyte);
+        Assert.InRange(member.Rooms.Backend.LiveBytes, 0, 4 * Megabyte);
         Assert.DoesNotContain(log.All, IsReport);
+        // A reader from before the compaction, such as the search for the largest prefixes, keeps the old pages in use.
+        await TestCluster.WaitUntilAsync(
+            () => member.Rooms.Backend.CommitNow() && member.Backend.NeededBytes < 4 * Megabyte, "the compacted pages stay in use");
 
         await FillBesideCopyAsync(member, executor);
         await TestCluster.WaitUntilAsync(() => log.All.Any(IsReport), "the second time is not reported");

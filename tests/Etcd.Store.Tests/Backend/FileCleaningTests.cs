@@ -10,8 +10,10 @@ namespace Etcd.Store.Tests.Backend;
 public sealed class FileCleaningTests : IDisposable
 {
     private const int StepBytes = 20_000;
+    private const long QuotaBytes = 2_000_000;
 
     private readonly StoreFixture _store = new();
+    private long _filledRevision = 1;
 
     /// <summary>Secrets in values and keys of records, and in the keys of a small bucket, which its branch pages repeat.</summary>
     public FileCleaningTests()
@@ -124,28 +126,38 @@ public sealed class FileCleaningTests : IDisposable
     [InlineData(false)]
     public void RewriteWithinQuota_AtHalfOfTheRoom_GivesWayOnlyToACompaction(bool isCompactionWaiting)
     {
-        const long QuotaBytes = 2_000_000;
-        BackendOptions options = Options with { QuotaBackendBytes = QuotaBytes };
-        using var backend = BatchingBackend.Open(_store.Disk, "/data/small", options, TimeProvider.System);
-        long revision = 1;
-        void Write(long untilBytes)
-        {
-            while (backend.NeededBytes < untilBytes)
-            {
-                backend.Apply((ulong)++revision, () => backend.AppendRecord(revision, new string('v', 10_000)));
-                backend.CommitNow();
-            }
-        }
-        Write(QuotaBytes / 2);
+        using BatchingBackend backend = OpenWithQuota();
+        Fill(backend, QuotaBytes / 2);
         using IEnumerator<long> steps = FileCleaning.RewriteWithinQuota(backend, StepBytes, () => isCompactionWaiting).GetEnumerator();
         Assert.True(steps.MoveNext());
-        Write(QuotaBytes * 7 / 10);
+        Fill(backend, QuotaBytes * 7 / 10);
         Assert.True(steps.MoveNext());
-        Write(QuotaBytes * 8 / 10);
+        Fill(backend, QuotaBytes * 8 / 10);
 
         Exception? failure = Xunit.Record.Exception(() => steps.MoveNext());
 
         Assert.Equal((isCompactionWaiting, !isCompactionWaiting), (failure is NearQuotaException, backend.KeepsRecords));
+    }
+
+    [Fact]
+    public void RewriteWithinQuota_BeginsWhileASnapshotPinsDeletedData_GivesWayAtHalfOfTheRoom()
+    {
+        using BatchingBackend backend = OpenWithQuota();
+        Fill(backend, QuotaBytes / 2);
+        backend.Put(Bucket.AuthUsers, Bytes("large"), new byte[QuotaBytes * 4 / 10]);
+        using IEnumerator<long> steps = FileCleaning.RewriteWithinQuota(backend, StepBytes, static () => true).GetEnumerator();
+        using (backend.OpenSnapshot())
+        {
+            backend.Delete(Bucket.AuthUsers, Bytes("large"));
+            backend.CommitNow();
+            backend.CommitNow();
+            Assert.InRange(backend.PinnedPageBytes, QuotaBytes * 4 / 10, QuotaBytes);
+            Assert.True(steps.MoveNext());
+        }
+        backend.CommitNow();
+        Fill(backend, QuotaBytes * 8 / 10);
+
+        Assert.Throws<NearQuotaException>(() => steps.MoveNext());
     }
 
     [Fact]
@@ -266,5 +278,17 @@ public sealed class FileCleaningTests : IDisposable
     {
         _store.Compact(_store.Store.CurrentRevision);
         _store.FinishCompactions();
+    }
+
+    private BatchingBackend OpenWithQuota() =>
+        BatchingBackend.Open(_store.Disk, "/data/small", Options with { QuotaBackendBytes = QuotaBytes }, TimeProvider.System);
+
+    private void Fill(BatchingBackend backend, long untilBytes)
+    {
+        while (backend.NeededBytes < untilBytes)
+        {
+            backend.Apply((ulong)++_filledRevision, () => backend.AppendRecord(_filledRevision, new string('v', 10_000)));
+            backend.CommitNow();
+        }
     }
 }

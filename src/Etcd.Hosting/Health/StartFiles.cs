@@ -68,9 +68,13 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             }
             CheckAddresses(next);
             bool hasPeers = member.Cluster.Current.Members.Count > 1;
-            CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
+            string? wrongPeerName = CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
             CheckChangedKey(next);
-            return !hasPeers ? null : next.Member.ForceNewCluster ? DescribeForcedStart() : FindWrongPeerName(next);
+            if (!hasPeers)
+                return null;
+            if (next.Member.ForceNewCluster)
+                return DescribeForcedStart();
+            return _hadItsPeerName && wrongPeerName is not null ? DescribeWrongPeerName(next, wrongPeerName) : null;
         }
         catch (TlsConfigException trust)
         {
@@ -96,14 +100,12 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         [FileStatus.IdentityOf(options.Member.SnapDirectory), FileStatus.IdentityOf(options.Member.LogDirectory)];
 
     /// <summary>The other members keep their open connections, so they would notice only after a restart.</summary>
-    private HealthProblem? FindWrongPeerName(ServerOptions next) =>
-        _hadItsPeerName && TransportPolicies.FindWrongPeerName(next) is { } cause
-            ? new(HealthLevel.Error, "could not be reached after its next start: its peer certificate does not cover its peer URL")
-            {
-                Cause = cause,
-                Fix = $"replace {next.PeerTls.CertFile} and its key with a pair for {next.InitialAdvertisePeerUrls[0].DnsSafeHost}",
-            }
-            : null;
+    private static HealthProblem DescribeWrongPeerName(ServerOptions next, string cause) =>
+        new(HealthLevel.Error, "could not be reached after its next start: its peer certificate does not cover its peer URL")
+        {
+            Cause = cause,
+            Fix = $"replace {next.PeerTls.CertFile} and its key with a pair for {next.InitialAdvertisePeerUrls[0].DnsSafeHost}",
+        };
 
     private HealthProblem DescribeForcedStart() => _hasConfigFile
         ? new(HealthLevel.Error, "would remove all other members at its next start")
@@ -152,11 +154,12 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
     }
 
     /// <summary>Throws what a start would.</summary>
-    public static void CheckFiles(ServerOptions next, bool peersShareFiles)
+    /// <returns>Why the peer certificate covers no peer URL, which a start accepts; otherwise null.</returns>
+    public static string? CheckFiles(ServerOptions next, bool peersShareFiles)
     {
         if (next.CaDir.Length > 0)
             MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
-        TransportPolicies.Verify(next, peersShareFiles);
+        string? wrongPeerName = TransportPolicies.Verify(next, peersShareFiles);
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)
             _ = new LimitsFile(next.LimitsFile, Logger.None);
@@ -168,6 +171,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         }
         foreach (string path in MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key=")))
             File.OpenHandle(path).Dispose();
+        return wrongPeerName;
     }
 
     /// <summary>To change the key, an operator edits this setting and restarts the member.</summary>

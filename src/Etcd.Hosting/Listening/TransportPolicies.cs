@@ -57,31 +57,29 @@ internal sealed class TransportPolicies : IDisposable
 
     /// <summary>Reads the files that the flags name as a start would, and changes nothing.</summary>
     /// <param name="peersShareFiles">The others have the same CAs and rules, so they reject what this member would.</param>
+    /// <returns>What <see cref="FindWrongPeerName"/> would find after that start. It does not keep a member from starting.</returns>
     /// <exception cref="BootException">They cannot work; it has the cure.</exception>
     /// <exception cref="TlsConfigException">The member would start, and reject every caller.</exception>
-    public static void Verify(ServerOptions options, bool peersShareFiles)
+    public static string? Verify(ServerOptions options, bool peersShareFiles)
     {
+        string? wrongPeerName = null;
         foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
             if (policy.TrustFailure is { } failure)
                 throw failure;
-            if (side.Side == TlsSide.Peer && peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
+            if (side.Side != TlsSide.Peer)
+                continue;
+            if (peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
                 throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Cure);
+            // A managed member issues that certificate for its URLs when it starts.
+            if (options.CaDir.Length == 0)
+                wrongPeerName = FindWrongPeerName(options, policy);
         }
+        return wrongPeerName;
     }
 
-    /// <summary>Why the peer certificate on disk covers none of the advertised peer URLs; null if it covers one, or need not.</summary>
-    /// <remarks>A managed member issues that certificate for its URLs when it starts.</remarks>
-    public static string? FindWrongPeerName(ServerOptions options)
-    {
-        if (options.CaDir.Length > 0 || PeerSettings(options) is not { HasCertificate: true } settings)
-            return null;
-        using TlsPolicy policy = LoadOne(settings, Logger.None);
-        return FindWrongPeerName(options, policy);
-    }
-
-    /// <summary>The same for a certificate that is loaded.</summary>
+    /// <summary>Why the peer certificate covers none of the advertised peer URLs; null if it covers one, or need not.</summary>
     public static string? FindWrongPeerName(ServerOptions options, TlsPolicy peer)
     {
         string?[] problems =

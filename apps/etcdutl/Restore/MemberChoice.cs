@@ -47,9 +47,8 @@ internal static class MemberChoice
     }
 
     /// <summary>Warns of a cluster of one that nobody has asked for, because the same command on each member would make several.</summary>
-    public static string? FindWarning(RestoredMember member, string? given, IReadOnlyList<StoredMember> old) =>
-        given is null && !member.HasNewCas && VotersOf(old) is { PeerUrlsByName.Count: > 1 } voters
-        && Choose(member, given, old).PeerUrlsByName.Count == 1
+    public static string? FindWarning(RestoredMember member, string? given, IReadOnlyList<StoredMember> old, InitialCluster chosen) =>
+        given is null && !member.HasNewCas && chosen.PeerUrlsByName.Count == 1 && VotersOf(old) is { PeerUrlsByName.Count: > 1 } voters
             ? $"{member.Name} was restored as a cluster of one, because it is none of the backup's voters: {voters}. Members that are "
                 + "each restored like this never join each other. For one cluster, repeat this with the member's --name and with "
                 + "--initial-cluster"

@@ -86,7 +86,7 @@ internal static class RestoreCommand
             output.WriteLine(ContentText.UnknownClients);
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(line);
-        if (MemberChoice.FindWarning(member, given, report.Data.Content.Members) is { } warning)
+        if (MemberChoice.FindWarning(member, given, report.Data.Content.Members, cluster) is { } warning)
             invocation.Terminal.Error.WriteLine($"warning: {warning}");
     }
 

@@ -42,8 +42,12 @@ public sealed class MemberChoiceTests
     [InlineData("x", null, null, 1, false)]
     [InlineData("x", $"{A},{X}", null, 3, false)]
     [InlineData("a", null, null, 3, false)]
-    public void Warning_IsForAClusterThatShrinksToOneUnasked(string name, string? listed, string? given, int voters, bool warns) =>
-        Assert.Equal(warns, MemberChoice.FindWarning(Member(name, listed, joins: false), given, s_old[..voters]) is not null);
+    public void Warning_IsForAClusterThatShrinksToOneUnasked(string name, string? listed, string? given, int voters, bool warns)
+    {
+        (RestoredMember member, StoredMember[] old) = (Member(name, listed, joins: false), s_old[..voters]);
+
+        Assert.Equal(warns, MemberChoice.FindWarning(member, given, old, MemberChoice.Choose(member, given, old)) is not null);
+    }
 
     private static StoredMember Old(string name) => new(1) { Name = name, PeerUrls = [$"http://{name}:1"] };
 

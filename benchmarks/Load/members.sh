@@ -134,7 +134,8 @@ print_table() {
       for (r = 1; r <= row_count; r++) {
         row = rows[r]; compared = 0
         for (i = 1; i <= rounds[row]; i++) if (theirs[row, i] > 0) ratios[row, ++compared] = ours[row, i] / theirs[row, i]
-        ratio = compared > 0 ? sprintf("%.2f", median(ratios, row, compared)) : "–"
+        ratio = median(ratios, row, compared)
+        ratio = compared == 0 ? "–" : sprintf(ratio > 0 && ratio < 0.01 ? "%.1g" : "%.2f", ratio)
         printf "| %s | %s | %s | %s | %d |\n", row, median(theirs, row, their_rounds[row]), median(ours, row, rounds[row]), ratio, rounds[row]
       }
     }' "$work/theirs" "$work/ours"

@@ -10,8 +10,13 @@ public sealed class CommitLoopTests : IDisposable
     private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(100), s_quiet = TimeSpan.FromSeconds(5);
 
     private readonly ManualTimer _timer = new();
+    private readonly ManualLoop _loop = new();
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _loop.Dispose();
+    }
 
     /// <summary>Each timer that fires costs an idle member processor time.</summary>
     [Fact]
@@ -24,7 +29,8 @@ public sealed class CommitLoopTests : IDisposable
         Assert.Equal(s_quiet, _timer.Due);
 
         _timer.Fire();
-        Assert.True(SpinWait.SpinUntil(() => backend.PendingOperations == 0, TimeSpan.FromSeconds(30)));
+        _loop.RunIfWoken();
+        Assert.Equal(0, backend.PendingOperations);
         Assert.Equal(Timeout.InfiniteTimeSpan, _timer.Due);
     }
 
@@ -106,9 +112,42 @@ public sealed class CommitLoopTests : IDisposable
     private BatchingBackend Start(BackendOptions options)
     {
         var backend = BatchingBackend.Open(NewDisk(), DatabasePath, options, _timer);
-        backend.StartCommitLoop(ThreadExecutor.Instance);
+        backend.StartCommitLoop(_loop);
         _timer.Fire(); // The first interval covers what a start has written.
+        _loop.RunIfWoken();
         return backend;
+    }
+
+    /// <summary>A loop that runs only when the test says so. A thread runs one step when it starts, which may be in the middle of a
+    /// test's batch.</summary>
+    private sealed class ManualLoop : IExecutor, IOwnerLoop
+    {
+        private Action? _step;
+        private bool _isWoken;
+
+        public bool HasThreads => false;
+
+        public IOwnerLoop NewLoop(string name, Action<Exception> failed) => this;
+
+        public void Post(IThreadPoolWorkItem work) => throw new NotSupportedException();
+
+        IBackgroundJob IExecutor.Start(Action work) => throw new NotSupportedException();
+
+        public void Start(Action step) => (_step, _isWoken) = (step, true);
+
+        public void Wake() => _isWoken = true;
+
+        public void RunIfWoken()
+        {
+            if (!_isWoken)
+                return;
+            _isWoken = false;
+            _step!();
+        }
+
+        public void Stop() => _step = null;
+
+        public void Dispose() => Stop();
     }
 
     private sealed class ManualTimer : TimeProvider, ITimer

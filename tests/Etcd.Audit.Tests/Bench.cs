@@ -4,22 +4,23 @@ using Etcd.Audit.Reading;
 using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Audit.Tests;
 
 /// <summary>An audit log whose thread, timers and disk do only what the test tells them.</summary>
-internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
+internal sealed class Bench : TimeProvider, IDisposable
 {
     public const string LogPath = "/log/audit.log";
 
-    private Action _step = static () => { };
     private TimeSpan _now;
     private TimerCallback? _tick;
 
     public Bench() => Disk.CreateDirectory("/data");
+
+    public ManualLoop Loop { get; } = new();
 
     public CrashDisk Disk { get; set; } = new(1);
 
@@ -38,8 +39,6 @@ internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
         [.. Files.SelectMany(static file => file.Read()).Select(static each => each.Line).OfType<AuditLine>()
             .OrderBy(static line => line.Sequence)];
 
-    public bool HasThreads => false;
-
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public static AuditFile FileOf(IEnumerable<string> lines) =>
@@ -48,7 +47,7 @@ internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
     public Bench Start()
     {
         Member = Member with { CommittedIndex = Index };
-        Log = AuditLog.Open(Disk, Options, Member, this, this, Logger.None);
+        Log = AuditLog.Open(Disk, Options, Member, Loop, this, Logger.None);
         Step();
         return this;
     }
@@ -75,7 +74,7 @@ internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
     public void Step(int afterSeconds = 0)
     {
         _now += TimeSpan.FromSeconds(afterSeconds);
-        _step();
+        Loop.Run();
     }
 
     public void Tick() => _tick!(null);
@@ -92,19 +91,9 @@ internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
         return base.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    IOwnerLoop IExecutor.NewLoop(string name, Action<Exception> failed) => this;
-
-    void IExecutor.Post(IThreadPoolWorkItem work) => throw new NotSupportedException();
-
-    IBackgroundJob IExecutor.Start(Action work) => throw new NotSupportedException();
-
-    void IOwnerLoop.Start(Action step) => _step = step;
-
-    void IOwnerLoop.Wake()
+    public void Dispose()
     {
+        Log?.Dispose();
+        Loop.Dispose();
     }
-
-    void IOwnerLoop.Stop() => _step();
-
-    public void Dispose() => Log?.Dispose();
 }

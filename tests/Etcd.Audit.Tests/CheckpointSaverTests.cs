@@ -10,7 +10,7 @@ public sealed class CheckpointSaverTests
     {
         using Bench bench = new Bench().Start();
         // Without a folder, saving fails with something other than an I/O error.
-        var saver = new CheckpointSaver(new StateDirectory(bench.Disk, folder: null!), bench, Logger.None);
+        var saver = new CheckpointSaver(new StateDirectory(bench.Disk, folder: null!), bench.Loop, Logger.None);
 
         Exception first = Assert.ThrowsAny<Exception>(() => saver.Save([1]));
 

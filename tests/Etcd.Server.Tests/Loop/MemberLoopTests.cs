@@ -20,6 +20,7 @@ using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Loop;
@@ -29,7 +30,7 @@ public sealed class MemberLoopTests : IDisposable
 {
     private const ulong Self = 1;
 
-    private static readonly ByHand s_byHand = new();
+    private static readonly ManualLoop s_byHand = new();
 
     private readonly LoopInbox _inbox = new(static () => { }, static () => long.MaxValue);
     private readonly LogInbox _log = new(s_byHand);
@@ -466,18 +467,5 @@ public sealed class MemberLoopTests : IDisposable
         }
         _position.Publish(apply.Entries[^1].Index);
         _inbox.Tell(new LoopEvent.Applied(apply));
-    }
-
-    private sealed class ByHand : IOwnerLoop
-    {
-        public void Start(Action step) => throw new NotSupportedException();
-
-        public void Wake()
-        {
-        }
-
-        public void Stop() => throw new NotSupportedException();
-
-        public void Dispose() => Stop();
     }
 }

@@ -1,6 +1,6 @@
-using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Store.Backend;
+using Etcd.TestKit;
 using static Etcd.Store.Tests.Backend.BackendFixture;
 
 namespace Etcd.Store.Tests.Backend;
@@ -116,38 +116,6 @@ public sealed class CommitLoopTests : IDisposable
         _timer.Fire(); // The first interval covers what a start has written.
         _loop.RunIfWoken();
         return backend;
-    }
-
-    /// <summary>A loop that runs only when the test says so. A thread runs one step when it starts, which may be in the middle of a
-    /// test's batch.</summary>
-    private sealed class ManualLoop : IExecutor, IOwnerLoop
-    {
-        private Action? _step;
-        private bool _isWoken;
-
-        public bool HasThreads => false;
-
-        public IOwnerLoop NewLoop(string name, Action<Exception> failed) => this;
-
-        public void Post(IThreadPoolWorkItem work) => throw new NotSupportedException();
-
-        IBackgroundJob IExecutor.Start(Action work) => throw new NotSupportedException();
-
-        public void Start(Action step) => (_step, _isWoken) = (step, true);
-
-        public void Wake() => _isWoken = true;
-
-        public void RunIfWoken()
-        {
-            if (!_isWoken)
-                return;
-            _isWoken = false;
-            _step!();
-        }
-
-        public void Stop() => _step = null;
-
-        public void Dispose() => Stop();
     }
 
     private sealed class ManualTimer : TimeProvider, ITimer

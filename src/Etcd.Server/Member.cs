@@ -148,7 +148,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var exclusions = new ExclusionMarks(files, options, _log);
         exclusions.ForgetRemoval(); // Only a forced start, or a new member in an old folder, gets here with that mark.
         _fence = new FenceGate(ClusterId, Auth, _proposer, exclusions, clock, log.For("server/archive"));
-        var uptime = new Uptime(options.LeaseClock ?? clock);
+        var leaseClock = new LeaseClock(options.LeaseClock ?? clock);
 
         // The other members.
         AppendTraffic = new AppendTraffic(clock);
@@ -182,7 +182,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _entry = new ClusterEntry(
             booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, clock, log.For("server/membership"));
         _choice = new ChoiceParts(
-            MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, uptime, options, clock, log, stopping);
+            MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, leaseClock, options, clock, log,
+            stopping);
 
         // The way of a write: raft, log, state machine.
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
@@ -207,18 +208,18 @@ public sealed class Member : IMember, IAsyncDisposable
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, booted.Log, log.For("server/versions"));
-        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, cluster, uptime, options);
+        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, cluster, leaseClock, options);
         _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
         _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes,
-            _choice.Stalls, uptime, clock, options.Executor);
+            _choice.Stalls, leaseClock, clock, options.Executor);
 
         // What clients and other members ask for beside reads and writes.
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _choice.Calls,
             _retirement, options, observer, capabilities, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
-            ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
+            ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
         var v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
@@ -228,7 +229,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(
-            _rooms.Leases, _proposer, capabilities, _view, _applied, uptime, _jobs, clock, log.For("server/leases"));
+            _rooms.Leases, _proposer, capabilities, _view, _applied, leaseClock, _jobs, clock, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,

@@ -24,7 +24,7 @@ public sealed class MemberReplay(IFileSystem files, string databasePath, Keyring
         ulong snapshotIndex, ReadOnlyMemory<byte> v2Document, IReadOnlyList<Entry> entries, CancellationToken cancellationToken)
     {
         // The member's --max-learners is not known here. The database shows which learners it rejected.
-        var start = new ReplayStart(v2Document, MinimumLeaseSeconds, MaxLearners: int.MaxValue) { V2Index = snapshotIndex };
+        var start = new ReplayStart(v2Document, MinimumLeaseSeconds, MaxLearners: int.MaxValue) { SnapshotIndex = snapshotIndex };
         var state = new ReplayedState(files, databasePath, start, PendingBytes, keys, clock);
         try
         {

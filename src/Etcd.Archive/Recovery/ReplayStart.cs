@@ -4,6 +4,6 @@ namespace Etcd.Archive.Recovery;
 /// <param name="V2Document">Empty if there is none.</param>
 internal sealed record ReplayStart(ReadOnlyMemory<byte> V2Document, long MinimumLeaseSeconds, int MaxLearners)
 {
-    /// <summary>The index of the document, if entries that the database already has are applied, too.</summary>
-    public ulong V2Index { get; init; }
+    /// <summary>The index of the snapshot that the log begins after; 0 if the log has all entries, or begins at the database.</summary>
+    public ulong SnapshotIndex { get; init; }
 }

@@ -35,7 +35,7 @@ public sealed class ReplayedState : IDisposable
             _rooms = StoreRooms.Open(
                 _backend, new V2Store(), new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds },
                 new MvccOptions { CompactionBatchLimit = CompactionBatchRecords }, new NoTokens(), Bcrypt.DefaultCost, start.MaxLearners);
-            _rooms.LoadSnapshot(start.V2Index, start.V2Document);
+            _rooms.LoadSnapshot(start.SnapshotIndex, start.V2Document);
             var options = new StateMachineOptions { LocalMemberId = 0, IsConfirmedAddition = Additions.Contains };
             _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, options);
         }

@@ -27,9 +27,11 @@ namespace Etcd.Server.Applying;
 /// <param name="effects">What entries change outside the state machine.</param>
 /// <param name="times">Measures this loop.</param>
 /// <param name="stalls">Watches how long a step takes.</param>
-/// <param name="uptime">The state machine's time.</param>
+/// <param name="leaseClock">The state machine's time.</param>
 internal sealed class ApplyLoop(
-    StateMachine machine, StoreRooms rooms, ApplyInbox inbox, LoopInbox raft, AppliedPosition applied, ProposalTable clients, ReadBarrier barrier, SnapshotInstaller installer, EntryEffects effects, ApplyTimes times, StallWatch stalls, Uptime uptime, TimeProvider clock, IExecutor executor)
+    StateMachine machine, StoreRooms rooms, ApplyInbox inbox, LoopInbox raft, AppliedPosition applied, ProposalTable clients,
+    ReadBarrier barrier, SnapshotInstaller installer, EntryEffects effects, ApplyTimes times, StallWatch stalls, LeaseClock leaseClock,
+    TimeProvider clock, IExecutor executor)
 {
     private readonly Answers _answers = new(executor);
     private readonly List<PendingRequest> _confAnswers = [];
@@ -94,7 +96,7 @@ internal sealed class ApplyLoop(
     private ulong ApplyAll(IReadOnlyList<Entry> entries, ulong last)
     {
         long unixNanoseconds = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
-        TimeSpan now = uptime.Now;
+        TimeSpan now = leaseClock.Now;
         times.Requests.Begin();
         for (int i = 0; i < entries.Count; i++)
         {

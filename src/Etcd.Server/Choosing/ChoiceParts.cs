@@ -20,7 +20,7 @@ internal sealed class ChoiceParts
 
     public ChoiceParts(
         ulong memberId, StoreRooms rooms, RaftView view, LoopInbox inbox, Connections connections, PeerQuestions peers, Func<bool> mayLead,
-        Func<CancellationToken, Task<RaftStatus>> askStatus, Uptime uptime, MemberOptions options, TimeProvider clock, Logger log,
+        Func<CancellationToken, Task<RaftStatus>> askStatus, LeaseClock leaseClock, MemberOptions options, TimeProvider clock, Logger log,
         CancellationToken stopping)
     {
         Cluster cluster = rooms.Cluster;
@@ -30,7 +30,8 @@ internal sealed class ChoiceParts
         Fitness = new OwnFitness(memberId, cluster, Vitals, mayLead, peers, options, clock, stopping);
         var survey = new FitnessSurvey(memberId, cluster, view, Fitness, peers, options, clock);
         _health = new FitnessHealth(cluster, view, Vitals, options, clock);
-        _choice = new LeaderChoice(memberId, view, inbox, Vitals, survey, _health, connections, askStatus, uptime, options, clock, ownLog);
+        _choice = new LeaderChoice(
+            memberId, view, inbox, Vitals, survey, _health, connections, askStatus, leaseClock, options, clock, ownLog);
         Calls = new LeadershipCalls(memberId, cluster, view, inbox, connections, survey.RankVotersAsync, askStatus, options, clock, ownLog);
         _stopping = stopping;
     }

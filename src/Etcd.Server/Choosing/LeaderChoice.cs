@@ -12,7 +12,7 @@ namespace Etcd.Server.Choosing;
 /// <remarks>It only asks raft for an ordinary transfer, so a wrong choice costs speed and never safety.</remarks>
 internal sealed class LeaderChoice(
     ulong memberId, RaftView view, LoopInbox inbox, Vitals vitals, FitnessSurvey survey, FitnessHealth health, Connections connections,
-    Func<CancellationToken, Task<RaftStatus>> askStatus, Uptime uptime, MemberOptions options, TimeProvider clock, Logger log)
+    Func<CancellationToken, Task<RaftStatus>> askStatus, LeaseClock leaseClock, MemberOptions options, TimeProvider clock, Logger log)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -106,7 +106,7 @@ internal sealed class LeaderChoice(
     {
         bool isUrgent = advantage == Advantage.Reach || own.Delay >= options.ElectionTimeout;
         // A leader that applies nothing renews no lease, so its first attempt to go does not wait.
-        if (isUrgent && uptime.IsStopped && _transferTerm != view.Term)
+        if (isUrgent && leaseClock.IsStopped && _transferTerm != view.Term)
             return TimeSpan.Zero;
         TimeSpan left = _tenure.FindTimeLeft(advantage, isUrgent);
         // A preferred member that keeps restarting must not take the leadership each time.

@@ -17,8 +17,8 @@ namespace Etcd.Server.Leases;
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
 internal sealed class LeaseWorker(
-    Lessor leases, Proposer proposer, ClusterCapabilities capabilities, RaftView view, AppliedPosition applied, Uptime uptime, Jobs jobs,
-    TimeProvider clock, Logger log)
+    Lessor leases, Proposer proposer, ClusterCapabilities capabilities, RaftView view, AppliedPosition applied, LeaseClock leaseClock,
+    Jobs jobs, TimeProvider clock, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -38,7 +38,7 @@ internal sealed class LeaseWorker(
     /// <summary>Called every <see cref="Interval"/> of a term. It does not wait for what it begins.</summary>
     public void Scan(LeaderTerm term)
     {
-        uptime.Follow(view.CommittedIndex, applied.Index);
+        leaseClock.Follow(view.CommittedIndex, applied.Index);
         _ = jobs.AttemptAsync("lease expiry", () => RevokeExpiredAsync(Interlocked.Increment(ref _scans), term));
         _ = jobs.AttemptAsync("lease checkpoints", () => CheckpointAsync(term));
     }
@@ -47,7 +47,7 @@ internal sealed class LeaseWorker(
 
     private async Task CheckpointAsync(LeaderTerm term)
     {
-        List<LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now, CheckpointsPerScan);
+        List<LeaseCheckpoint> due = leases.DueCheckpoints(leaseClock.Now, CheckpointsPerScan);
         // Compat: by default a Go leader never resets a checkpoint. It would confirm each renewal, and extend by the old remainder only.
         List<LeaseCheckpoint> proposed =
             capabilities.HasGoMember ? [.. due.Concat(leases.ListCheckpoints().Take(CheckpointsPerScan)).Select(Reset)] : due;
@@ -72,7 +72,7 @@ internal sealed class LeaseWorker(
     {
         while (scan == Volatile.Read(ref _scans) && !term.Cancellation.IsCancellationRequested)
         {
-            Task[] round = [.. leases.Advance(uptime.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
+            Task[] round = [.. leases.Advance(leaseClock.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
             if (round.Length < RevocationsPerRound)
                 return;
             await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, term.Cancellation));

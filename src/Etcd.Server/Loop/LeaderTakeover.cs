@@ -6,7 +6,7 @@ namespace Etcd.Server.Loop;
 
 /// <summary>When this member leads and has applied everything that was decided before, its clock counts for leases. Apply thread.</summary>
 internal sealed class LeaderTakeover(
-    RaftView view, LoopInbox inbox, Lessor leases, Cluster cluster, Uptime uptime, MemberOptions options)
+    RaftView view, LoopInbox inbox, Lessor leases, Cluster cluster, LeaseClock leaseClock, MemberOptions options)
 {
     /// <summary>The time that every lease gets on top of its TTL.</summary>
     /// <remarks>A Go leader that is cut off confirms renewals for two more election timeouts. Go's followers wait out the first before
@@ -19,7 +19,7 @@ internal sealed class LeaderTakeover(
         inbox.Tell(new LoopEvent.LeaderEntryApplied(term));
         if (!Leads(term))
             return;
-        leases.Promote(uptime.Now, Extension);
+        leases.Promote(leaseClock.Now, Extension);
         // The loop may have lost leadership meanwhile, before there was anything to demote.
         if (!Leads(term))
             leases.Demote();

@@ -1,9 +1,9 @@
 namespace Etcd.Server.Applying;
 
-/// <summary>Time since the member started. The state machine counts the life of leases by it, for it never jumps. Thread-safe.</summary>
+/// <summary>The time by which leases expire. It begins at the member's start, and never jumps. Thread-safe.</summary>
 /// <remarks>It stops while a leader applies nothing of what is committed. Renewals wait for those entries, and a lease must not expire
 /// while it cannot be renewed.</remarks>
-internal sealed class Uptime(TimeProvider clock)
+internal sealed class LeaseClock(TimeProvider clock)
 {
     private readonly Lock _lock = new();
     private long? _runningSince = clock.GetTimestamp();

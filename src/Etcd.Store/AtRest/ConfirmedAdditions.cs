@@ -32,10 +32,7 @@ public sealed class ConfirmedAdditions
 
     private void ReadChange(ConfChange change, ulong index)
     {
-        bool isAddition = change.Type is ConfChangeType.AddNode or ConfChangeType.AddLearnerNode, isPromote = false;
-        if (isAddition)
-            MemberJson.Decode(change.Context.Span, new StoredMember(change.NodeId), out isPromote);
-        if (isAddition && !isPromote)
+        if (MembershipChange.Read(change).IsAddition)
             _lastAdditionOf[change.NodeId] = index;
         else
             Confirm(change.NodeId);

@@ -50,20 +50,14 @@ public static class LoggedMembers
         return [.. view.Members.Select(member => member.IsStarted ? member : member with { Name = StoredName(member.Id) })];
     }
 
-    /// <param name="stored">Null if the database has not seen the change. Only it shows that a learner was one too many.</param>
+    /// <param name="stored">Null if the database has not seen the change. Otherwise it has each learner that still counts.</param>
     private static ClusterView Change(ClusterView view, ConfChange change, IReadOnlyList<StoredMember>? stored)
     {
-        StoredMember? known = view.Find(change.NodeId);
-        if (change.Type == ConfChangeType.RemoveNode)
-            return known is null ? view : view.Without(known.Id);
-        StoredMember named = MemberJson.Decode(change.Context.Span, new StoredMember(change.NodeId), out bool isPromote);
-        if (isPromote)
-            return known is null ? view : view.With(known with { IsLearner = false });
-        if (view.IsRemoved(change.NodeId) || view.HasPeerUrl(named.PeerUrls, change.NodeId))
+        var entry = MembershipChange.Read(change);
+        int learnerLimit = stored?.All(each => each.Id != change.NodeId) == true ? 0 : entry.LearnerLimit ?? int.MaxValue;
+        if (entry.Validate(view, learnerLimit) is not null)
             return view;
-        if (change.Type == ConfChangeType.UpdateNode)
-            return known is null ? view : view.With(known with { PeerUrls = named.PeerUrls });
-        return known is not null || (named.IsLearner && stored?.All(member => member.Id != named.Id) == true) ? view : view.With(named);
+        return entry.MemberAfter(view) is { } member ? view.With(member) : view.Without(change.NodeId);
     }
 
     /// <returns>The member that publishes its name in this entry; null for any other request.</returns>

@@ -102,33 +102,18 @@ public sealed class Cluster
     /// <param name="inDatabase">The database has seen the entry already.</param>
     public MembershipError? Validate(ConfChange change, bool inDatabase)
     {
-        ClusterView view = ViewBefore(inDatabase);
-        if (view.IsRemoved(change.NodeId))
-            return MembershipError.IdRemoved;
-        StoredMember? known = view.Find(change.NodeId);
-        switch (change.Type)
-        {
-            case ConfChangeType.RemoveNode:
-                return known is null ? MembershipError.IdNotFound : null;
-            case ConfChangeType.UpdateNode:
-                if (known is null)
-                    return MembershipError.IdNotFound;
-                StoredMember moved = DecodeContext(change, out _, out _);
-                return view.HasPeerUrl(moved.PeerUrls, change.NodeId) ? MembershipError.PeerUrlExists : null;
-            default:
-                StoredMember added = DecodeContext(change, out bool isPromote, out int? limit);
-                return isPromote ? ValidatePromotion(known)
-                    : known is not null ? MembershipError.IdExists
-                    : inDatabase ? RecallAddition(view, added, limit)
-                    : ValidateAddition(view, added, limit ?? (view.Version < ClusterVersion.V36 ? LearnerLimitBeforeV36 : _maxLearners));
-        }
+        (ClusterView view, MembershipChange entry) = (ViewBefore(inDatabase), Decode(change));
+        if (inDatabase && entry.IsAddition && !view.WasAdded(change.NodeId))
+            return RecallAddition(view, entry);
+        return entry.Validate(view, entry.LearnerLimit ?? (view.Version < ClusterVersion.V36 ? LearnerLimitBeforeV36 : _maxLearners));
     }
 
     /// <summary>Does a membership entry that <see cref="Validate"/> allowed.</summary>
     /// <inheritdoc cref="Validate"/>
     public void Apply(ConfChange change, bool inDatabase)
     {
-        if (change.Type == ConfChangeType.RemoveNode)
+        MembershipChange entry = Decode(change);
+        if (entry.MemberAfter(ViewBefore(inDatabase)) is not { } member)
         {
             MembershipV2.Remove(_v2Store, change.NodeId);
             Change(static (view, id) => view.Without(id), change.NodeId, inDatabase, (backend, id) =>
@@ -138,13 +123,11 @@ public sealed class Cluster
             });
             return;
         }
-        StoredMember named = DecodeContext(change, out bool isPromote, out _);
-        if (change.Type == ConfChangeType.UpdateNode)
-            Readdress(change.NodeId, inDatabase, member => member with { PeerUrls = named.PeerUrls });
-        else if (isPromote)
-            Readdress(change.NodeId, inDatabase, static member => member with { IsLearner = false });
+        if (entry.IsAddition)
+            MembershipV2.Add(_v2Store, member);
         else
-            Add(named, inDatabase);
+            MembershipV2.UpdateRaftAttributes(_v2Store, member);
+        Keep(member, inDatabase);
     }
 
     /// <summary>A member published its name and client URLs.</summary>
@@ -181,22 +164,6 @@ public sealed class Cluster
         MembershipBuckets.Store(_backend, downgrade);
     }
 
-    private void Add(StoredMember member, bool inDatabase)
-    {
-        MembershipV2.Add(_v2Store, member);
-        Keep(member, inDatabase);
-    }
-
-    private void Readdress(ulong id, bool inDatabase, Func<StoredMember, StoredMember> change)
-    {
-        ClusterView view = ViewBefore(inDatabase);
-        StoredMember? member = view.Find(id);
-        Invariant.Holds(member is not null, $"member {id:x} is to be changed but is not known");
-        member = change(member);
-        MembershipV2.UpdateRaftAttributes(_v2Store, member);
-        Keep(member, inDatabase);
-    }
-
     private void Keep(StoredMember member, bool inDatabase) =>
         Change(static (view, member) => view.With(member), member, inDatabase, MembershipBuckets.Store);
 
@@ -208,51 +175,35 @@ public sealed class Cluster
             store(_backend, value);
     }
 
-    private static MembershipError? ValidatePromotion(StoredMember? known)
-    {
-        if (known is null)
-            return MembershipError.IdNotFound;
-        return known.IsLearner ? null : MembershipError.NotLearner;
-    }
-
     /// <summary>The membership just before an entry. During a replay, a view that came from the database is ahead of the entry.</summary>
     private ClusterView ViewBefore(bool inDatabase) =>
         inDatabase && _source == MembershipSource.Database ? MembershipV2.Load(_v2Store) : _current;
 
     /// <summary>Finds the result that an addition first had: the database has the id of each accepted learner.</summary>
-    private MembershipError? RecallAddition(ClusterView view, StoredMember added, int? limit)
+    private MembershipError? RecallAddition(ClusterView view, MembershipChange entry)
     {
+        (StoredMember added, int? limit) = (entry.Named, entry.LearnerLimit);
         if (_source == MembershipSource.V2Store)
         {
             // Go's etcd before 3.6 may leave its one learner out of the buckets.
             bool isStored = added.IsLearner && MembershipBuckets.Load(_backend).WasAdded(added.Id);
-            return ValidateAddition(view, added, limit ?? (isStored ? int.MaxValue : LearnerLimitBeforeV36));
+            return entry.Validate(view, limit ?? (isStored ? int.MaxValue : LearnerLimitBeforeV36));
         }
         // Builds up to 151ab25 could leave a rejected learner in the v2 store.
         ClusterView accepted = view with { Members = [.. view.Members.Where(member => _current.WasAdded(member.Id))] };
-        return ValidateAddition(accepted, added, _current.WasAdded(added.Id) ? limit ?? int.MaxValue : 0);
+        return entry.Validate(accepted, _current.WasAdded(added.Id) ? limit ?? int.MaxValue : 0);
     }
 
-    private static MembershipError? ValidateAddition(ClusterView view, StoredMember added, int learnerLimit)
+    private static MembershipChange Decode(ConfChange change)
     {
-        if (view.HasPeerUrl(added.PeerUrls))
-            return MembershipError.PeerUrlExists;
-        return added.IsLearner && view.LearnerCount >= learnerLimit ? MembershipError.TooManyLearners : null;
-    }
-
-    private static StoredMember DecodeContext(ConfChange change, out bool isPromote, out int? learnerLimit)
-    {
-        StoredMember member;
         try
         {
-            member = MemberJson.Decode(change.Context.Span, new StoredMember(0), out isPromote, out learnerLimit);
+            return MembershipChange.Read(change);
         }
         catch (FormatException e)
         {
             throw new InvariantException($"the membership entry of {change.NodeId:x} cannot be read: {e.Message}");
         }
-        Invariant.Holds(member.Id == change.NodeId, $"a membership entry of {change.NodeId:x} carries member {member.Id:x}");
-        return member;
     }
 
     private static bool IsSame(StoredMember left, StoredMember? right) =>

@@ -57,11 +57,7 @@ public static class MemberJson
 
     /// <summary>Reads any of the documents above; fields that are absent keep what <paramref name="onto"/> has.</summary>
     /// <exception cref="FormatException">Not such a document.</exception>
-    public static StoredMember Decode(ReadOnlySpan<byte> json, StoredMember onto) => Decode(json, onto, out _);
-
-    /// <inheritdoc cref="Decode(ReadOnlySpan{byte}, StoredMember)"/>
-    public static StoredMember Decode(ReadOnlySpan<byte> json, StoredMember onto, out bool isPromote) =>
-        Decode(json, onto, out isPromote, out _);
+    public static StoredMember Decode(ReadOnlySpan<byte> json, StoredMember onto) => Decode(json, onto, out _, out _);
 
     /// <inheritdoc cref="Decode(ReadOnlySpan{byte}, StoredMember)"/>
     internal static StoredMember Decode(ReadOnlySpan<byte> json, StoredMember onto, out bool isPromote, out int? learnerLimit)

@@ -31,7 +31,7 @@ public sealed class MemberJsonTests
     {
         byte[] json = MemberJson.Encode(s_member);
         Assert.Equal(json, MemberJson.Encode(MemberJson.Decode(json, new StoredMember(0))));
-        MemberJson.Decode(MemberJson.Encode(new StoredMember(5), isPromote: true), new StoredMember(0), out bool isPromote);
+        MemberJson.Decode(MemberJson.Encode(new StoredMember(5), isPromote: true), new StoredMember(0), out bool isPromote, out _);
         Assert.True(isPromote);
     }
 

@@ -282,6 +282,8 @@ public sealed class RecoverCommandTests : IDisposable
             m1, commits: true,
             Change(4, ConfChangeType.AddLearnerNode, """{"id":4,"peerURLs":["http://d:1"],"isLearner":true}"""),
             Change(5, ConfChangeType.AddNode, """{"id":5,"peerURLs":["http://d:1"]}"""),
+            Change(6, ConfChangeType.AddLearnerNode, """{"id":6,"peerURLs":["http://e:1"],"isLearner":true,"learnerLimit":1}"""),
+            Change(6, ConfChangeType.AddNode, """{"id":6,"peerURLs":null,"isPromote":true}"""),
             Change(4, ConfChangeType.AddNode, """{"id":4,"peerURLs":null,"isPromote":true}"""));
 
         Assert.Equal(

@@ -18,6 +18,10 @@ public sealed class BoltChecksums
     /// it, and it was taken as it is.</summary>
     public bool WereFound => _sums.WasFound;
 
+    /// <summary>Neither the database nor its folder had a trace of checksums when it was opened. A lost checksum file is not enough for
+    /// that, and neither is a commit on a full disk.</summary>
+    public bool WereNeverKept => _sums.WasNeverKept;
+
     /// <summary>Memory that they take.</summary>
     public long MemoryBytes => _sums.Sums.Bytes;
 

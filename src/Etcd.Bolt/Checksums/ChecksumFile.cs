@@ -34,6 +34,9 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
     /// <summary>The sums were read from the file. Otherwise the database was taken as it is.</summary>
     public bool WasFound { get; private set; }
 
+    /// <summary>The database had no tag when it was opened, and there was no file.</summary>
+    public bool WasNeverKept { get; private set; }
+
     /// <summary>The sums are those of a copy that has not taken the database's place yet, and stay in memory until it has.</summary>
     public bool IsHeldBack { get; set; }
 
@@ -48,6 +51,7 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
         Sums.Grow(sectors * SectorSums);
         using IFile? file = meta.Tag != 0 && files.FileExists(path) ? files.OpenFile(path, FileOpenMode.Read) : null;
         _isCurrent = WasFound = file is not null && HasTag(file, meta.Tag);
+        WasNeverKept = meta.Tag == 0 && !files.FileExists(path);
         _tag = meta.Tag;
         for (long sector = 0; sector < sectors; sector++)
         {

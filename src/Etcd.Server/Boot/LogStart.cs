@@ -17,6 +17,17 @@ internal static class LogStart
             : new SnapshotMetadata(newest.ConfState, newest.Index, newest.Term);
     }
 
+    /// <summary>Makes the log continue after a snapshot whose file is saved.</summary>
+    /// <param name="before">The log's last hard state.</param>
+    public static void MoveTo(SnapshotMetadata position, WriteAheadLog wal, HardState before)
+    {
+        wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
+        // In a later term than its own, this member has not voted.
+        HardState state = position.Term > before.Term ? new HardState(position.Term, 0, 0) : before;
+        wal.Save(state with { Commit = position.Index }, []);
+        wal.Sync();
+    }
+
     /// <summary>The log names a snapshot whose file is lost or damaged.</summary>
     public static bool LacksNewest(Snapshot? snapshot, IReadOnlyList<WalSnapshot> valid) =>
         valid is [.., { ConfState: not null } newest] && newest.Index > (snapshot?.Metadata.Index ?? 0);

@@ -3,6 +3,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Repairing;
 using Etcd.Store;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
@@ -67,6 +68,7 @@ internal sealed class StateLoader(
         try
         {
             RestartChecks.CheckLayout(backend);
+            bool mayBeAhead = DatabaseAheadOfLog.IsFromGo(backend, options) && !new DamageMarks(files, options).HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);
             LoadMembers(rooms, start, snapshot?.Data ?? default);
@@ -77,6 +79,8 @@ internal sealed class StateLoader(
             LogRecovery(recovery);
             LogBelonging.CheckSameHistory(recovery, start, rooms, options);
             RestartChecks.CheckOwner(recovery, rooms.Cluster.Current, options);
+            if (mayBeAhead && DatabaseAheadOfLog.AsSnapshot(rooms, recovery, start) is { } ahead)
+                (start, recovery) = (ahead.Metadata, ContinueAfter(ahead, recovery, rooms.Cluster.Current.Version));
             RestartChecks.CheckNotBehind(recovery.Contents, start, backend.ConsistentIndex, options);
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
@@ -102,6 +106,17 @@ internal sealed class StateLoader(
             backend.Dispose();
             throw;
         }
+    }
+
+    private WalRecovery ContinueAfter(Snapshot snapshot, WalRecovery recovery, ClusterVersion? version)
+    {
+        log.Warn(
+            "the database is ahead of the write-ahead log, as Go's etcd can leave it after a power cut; continuing from the database",
+            ("commit-index", recovery.HardState.Commit), ("consistent-index", snapshot.Metadata.Index));
+        snapshots.Save(snapshot);
+        using (recovery.Log)
+            LogStart.MoveTo(snapshot.Metadata, recovery.Log, recovery.HardState);
+        return storage.OpenLog(snapshot.Metadata, version);
     }
 
     private void DefragmentIfWorthwhile(BatchingBackend backend)

@@ -212,17 +212,9 @@ internal sealed class DatabaseRepair(
     private void Install(OwnLog own, Snapshot snapshot)
     {
         SnapshotMetadata position = snapshot.Metadata;
-        HardState before = own.Contents.HardState;
         snapshots.Save(snapshot);
         using (WriteAheadLog wal = storage.OpenLog(own.Start, version: null).Log)
-        {
-            wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
-            // In a later term than its own, this member has not voted.
-            wal.Save(position.Term > before.Term
-                ? new HardState(position.Term, 0, position.Index)
-                : before with { Commit = position.Index }, []);
-            wal.Sync();
-        }
+            LogStart.MoveTo(position, wal, own.Contents.HardState);
         if (files.FileExists(options.DatabasePath))
         {
             bool isEncrypted = IsDatabaseEncrypted();

@@ -17,6 +17,9 @@ public sealed class DatabaseDamage(BatchingBackend backend)
     /// <inheritdoc cref="BoltChecksums.WereFound"/>
     public bool WereChecksumsFound => Checksums.WereFound;
 
+    /// <inheritdoc cref="BoltChecksums.WereNeverKept"/>
+    public bool WereChecksumsNeverKept => Checksums.WereNeverKept;
+
     private BoltChecksums Checksums => backend.BetweenCommits(static current => current.Checksums!);
 
     /// <inheritdoc cref="BoltChecksums.CorrectFlippedBits(IFileSystem, string, string)"/>

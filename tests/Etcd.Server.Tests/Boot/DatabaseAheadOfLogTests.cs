@@ -4,20 +4,52 @@ using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Boot;
 
-/// <summary>A log that ends before the database may have lost a vote, with or without the database's checksums.</summary>
+/// <summary>A power cut can leave a follower of Go's etcd with a database that is ahead of its log. Other such logs are damaged.</summary>
 public sealed class DatabaseAheadOfLogTests
 {
+    /// <summary>What this server's checksums have left in a data directory. Go's etcd leaves nothing.</summary>
+    public enum Trace
+    {
+        None,
+        Tag,
+        File,
+        Both,
+    }
+
     [Theory]
-    [InlineData("a b c", false)]
-    [InlineData("a b c", true)]
-    [InlineData("a b", true)]
-    [InlineData("a", true)]
-    public async Task Start_IsRejected(string names, bool lacksChecksums)
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Start_FilesOfAGoFollower_ServesEveryWrite_AndStartsAgain(long defragmentationBytes)
     {
         await using var cluster = new TestCluster();
-        await ShortenLogAsync(cluster, names.Split(' '), lacksChecksums);
+        await ShortenLogAsync(cluster, ["a", "b", "c"], Trace.None);
 
-        await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("a", ""));
+        for (int start = 0; start < 2; start++)
+        {
+            Member member = await StartAsync(cluster, defragmentationBytes);
+            await member.Ready;
+            await member.PutSoonAsync($"after-{start}");
+            await cluster.AssertSameStateAsync();
+            Assert.Equal(2 + start, member.Rooms.Mvcc.KeyCount);
+            await cluster.StopAsync("a");
+        }
+    }
+
+    /// <summary>Our own database is never ahead, and every commit needs the logs of both of two voters.</summary>
+    [Theory]
+    [InlineData("a b c", Trace.Both, 0)]
+    [InlineData("a b c", Trace.File, 0)]
+    [InlineData("a b c", Trace.Tag, 0)]
+    [InlineData("a b c", Trace.Tag, 1)]
+    [InlineData("a b", Trace.None, 0)]
+    [InlineData("a", Trace.None, 0)]
+    public async Task Start_NoPowerCutExplainsIt_IsRejectedEachTime(string names, Trace trace, long defragmentationBytes)
+    {
+        await using var cluster = new TestCluster();
+        await ShortenLogAsync(cluster, names.Split(' '), trace);
+
+        await Assert.ThrowsAsync<LostLogException>(() => StartAsync(cluster, defragmentationBytes));
+        await Assert.ThrowsAsync<LostLogException>(() => StartAsync(cluster, defragmentationBytes));
     }
 
     /// <summary>Forged removals at indexes that the database has would never be applied.</summary>
@@ -25,7 +57,7 @@ public sealed class DatabaseAheadOfLogTests
     public async Task ForcedStart_PartOfTheLogIsLost_ForgesNothing()
     {
         await using var cluster = new TestCluster();
-        await ShortenLogAsync(cluster, ["a", "b"], lacksChecksums: false);
+        await ShortenLogAsync(cluster, ["a", "b"], Trace.Both);
         LostLogException before = await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("a", ""));
 
         await Assert.ThrowsAsync<LostLogException>(
@@ -35,8 +67,11 @@ public sealed class DatabaseAheadOfLogTests
         Assert.Equal(before.Message, (await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("a", ""))).Message);
     }
 
+    private static Task<Member> StartAsync(TestCluster cluster, long defragmentationBytes) =>
+        cluster.StartOneAsync("a", "", settings: options => options with { BootDefragmentationBytes = defragmentationBytes });
+
     /// <summary>Leaves member a stopped, with the log of an earlier moment.</summary>
-    private static async Task ShortenLogAsync(TestCluster cluster, string[] names, bool lacksChecksums)
+    private static async Task ShortenLogAsync(TestCluster cluster, string[] names, Trace trace)
     {
         string folder = Path.Combine(cluster.DataDirectory("a"), "member");
         await cluster.StartAsync(names);
@@ -44,12 +79,13 @@ public sealed class DatabaseAheadOfLogTests
         await cluster.StopAsync("a");
         string segment = Directory.GetFiles(Path.Combine(folder, "wal"), "*.wal").Single();
         byte[] earlier = await File.ReadAllBytesAsync(segment);
-        Member member = await cluster.StartOneAsync("a", "");
+        Member member = await cluster.StartOneAsync(
+            "a", "", settings: options => options with { KeepsChecksums = trace is Trace.Tag or Trace.Both });
         await member.Ready;
         await member.PutSoonAsync("only-in-the-database");
         await cluster.StopAsync("a");
         await File.WriteAllBytesAsync(segment, earlier);
-        if (lacksChecksums)
+        if (trace is Trace.None or Trace.Tag)
             File.Delete(Path.Combine(folder, "checksums"));
     }
 }

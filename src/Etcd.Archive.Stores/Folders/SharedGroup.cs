@@ -38,7 +38,8 @@ internal sealed partial class SharedGroup(uint id, int rights)
     }
 
     /// <returns>False if this user is not in the group. The rights would then go to another one, so the file stays private.</returns>
-    private bool Join(string path) => lchown(path, uint.MaxValue, id) == 0;
+    private bool Join(string path) =>
+        FileOwner.Of(path)?.GroupId == id || (FileOwner.CanSetGroup(id) && lchown(path, uint.MaxValue, id) == 0);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int lchown(string path, uint owner, uint group);

@@ -14,6 +14,14 @@ public readonly partial record struct FileOwner(uint UserId, uint GroupId)
     /// <summary>The user's name, or number where it has none.</summary>
     public string Name => new FileStatus(UserId, Mode: 0).Owner;
 
+    /// <summary>Whether this process may give its files to that group. Ask first, because a unit with
+    /// <c>SystemCallFilter=~@privileged</c> kills a program that tries.</summary>
+    public static bool CanSetGroup(uint group)
+    {
+        uint[] groups = new uint[Math.Max(getgroups(0, []), 0)];
+        return CanBeSet || getegid() == group || (getgroups(groups.Length, groups) > 0 && groups.Contains(group));
+    }
+
     /// <returns>Null if the file is not there, or the system does not say.</returns>
     public static FileOwner? Of(string path) => FileStatus.Read(path) is { } status ? new FileOwner(status.UserId, status.GroupId) : null;
 
@@ -41,4 +49,10 @@ public readonly partial record struct FileOwner(uint UserId, uint GroupId)
 
     [LibraryImport("libc")]
     private static partial uint geteuid();
+
+    [LibraryImport("libc")]
+    private static partial uint getegid();
+
+    [LibraryImport("libc")]
+    private static partial int getgroups(int count, Span<uint> groups);
 }

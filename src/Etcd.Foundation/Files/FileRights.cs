@@ -18,7 +18,7 @@ internal static unsafe partial class FileRights
     {
         if (FileStatus.Read(from) is not { } old || FileStatus.Read(to) is not { } fresh)
             return;
-        bool hasGroup = old.GroupId == fresh.GroupId || (MayGiveTo(old.GroupId) && fchown(to, Unchanged, old.GroupId) == 0);
+        bool hasGroup = old.GroupId == fresh.GroupId || (FileOwner.CanSetGroup(old.GroupId) && fchown(to, Unchanged, old.GroupId) == 0);
         // The rights of one group must not pass to another.
         File.SetUnixFileMode(to, hasGroup ? old.Permissions : old.Permissions & ~GroupBits);
         if (!hasGroup)
@@ -29,19 +29,6 @@ internal static unsafe partial class FileRights
         if (old.UserId != fresh.UserId && (!FileOwner.CanBeSet || fchown(to, old.UserId, Unchanged) != 0))
             throw new IOException($"user {FileStatus.CurrentUser} may not give a file to {old.Owner}");
     }
-
-    /// <summary>Avoids a call that must fail, because a unit with <c>SystemCallFilter=~@privileged</c> kills its caller.</summary>
-    private static bool MayGiveTo(uint group)
-    {
-        uint[] groups = new uint[Math.Max(getgroups(0, []), 0)];
-        return FileOwner.CanBeSet || getegid() == group || (getgroups(groups.Length, groups) > 0 && groups.Contains(group));
-    }
-
-    [LibraryImport("libc")]
-    private static partial uint getegid();
-
-    [LibraryImport("libc")]
-    private static partial int getgroups(int count, Span<uint> groups);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fchown(SafeFileHandle file, uint user, uint group);

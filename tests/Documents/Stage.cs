@@ -112,7 +112,7 @@ internal sealed class Stage : IDisposable
 
     private void Start(IEnumerable<string> command, Step step, string transcript, IReadOnlyDictionary<string, string> variables, string directory = "")
     {
-        var start = new ProcessStartInfo("/usr/bin/env", [.. _machines.Prefix(step.Machine), .. command])
+        var start = new ProcessStartInfo("/usr/bin/env", [.. _machines.Prefix(step.Machine), .. SystemCallFilter.OfUnit, .. command])
         {
             WorkingDirectory = directory.Length > 0 ? directory : _paths.Work(step.Machine, transcript),
         };

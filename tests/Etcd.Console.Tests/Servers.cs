@@ -48,7 +48,7 @@ public sealed class Servers : IAsyncDisposable
     private Server Start(string name, string peer, string cluster)
     {
         string client = $"http://127.0.0.1:{Ports.Next()}";
-        var start = new ProcessStartInfo(OurProgram.Path("etcd"),
+        ProcessStartInfo start = OurProgram.Server(
         [
             "--name", name, "--data-dir", _folder.Combine($"m{_processes.Count}"), "--listen-client-urls", client, "--advertise-client-urls", client,
             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-outputs", _folder.Combine($"m{_processes.Count}.log"),

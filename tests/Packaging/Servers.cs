@@ -19,7 +19,8 @@ internal sealed class Servers : IDisposable
 
     public Process Start(string program, params string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true, RedirectStandardOutput = true };
+        ProcessStartInfo start = OurProgram.StartInfo(program, arguments);
+        (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
         Process process = Process.Start(start)!;
         process.ErrorDataReceived += (_, line) => Log(line.Data);
         process.BeginErrorReadLine();

@@ -16,8 +16,8 @@ public sealed class InitializedMember : IDisposable
         string[] ports = [$"--client-port={port}", $"--peer-port={Ports.Next()}"];
         RealTool.Run(OurProgram.Path("etcd"), ["init", "--name=a", "--address=127.0.0.1", $"--dir={folder.Combine("a")}", .. ports])
             .Succeeded();
-        _process = Process.Start(
-            "/bin/sh", ["-c", "exec \"$0\" --config-file \"$1/etcd.yaml\" 2>\"$1.log\"", OurProgram.Path("etcd"), folder.Combine("a")]);
+        string[] server = [.. SystemCallFilter.OfUnit, OurProgram.Path("etcd"), "--config-file", folder.Combine("a/etcd.yaml")];
+        _process = Process.Start("/bin/sh", ["-c", "exec \"$@\" 2>\"$0\"", folder.Combine("a.log"), .. server]);
     }
 
     /// <summary>Host and port.</summary>

@@ -14,8 +14,13 @@ public static class OurProgram
     public static string Path(string name) => FindPublished(name) ?? Built(name, "bin");
 
     /// <summary>How to start the server under the unit's filter of system calls.</summary>
-    public static ProcessStartInfo Server(params IEnumerable<string> arguments) =>
-        new("/usr/bin/env", [.. SystemCallFilter.OfUnit, Path("etcd"), .. arguments]) { UseShellExecute = false };
+    public static ProcessStartInfo Server(params IEnumerable<string> arguments) => StartInfo(Path("etcd"), arguments);
+
+    /// <summary>How to start any program. If it is our server, it gets the unit's filter of system calls.</summary>
+    public static ProcessStartInfo StartInfo(string program, params IEnumerable<string> arguments) =>
+        program == FindPublished("etcd") || program == Built("etcd", "bin")
+            ? new("/usr/bin/env", [.. SystemCallFilter.OfUnit, program, .. arguments])
+            : new(program, arguments);
 
     /// <summary>The published program, or null if the tests were given none of that name.</summary>
     public static string? FindPublished(string name) =>

@@ -15,7 +15,8 @@ internal sealed class Server : IDisposable
 
     public Server(string program, Plan plan)
     {
-        var start = new ProcessStartInfo(program) { UseShellExecute = false, RedirectStandardError = true, WorkingDirectory = plan.Folder };
+        ProcessStartInfo start = OurProgram.StartInfo(program);
+        (start.RedirectStandardError, start.WorkingDirectory) = (true, plan.Folder);
         foreach (string variable in start.Environment.Keys.Where(IsSetting).ToArray())
             start.Environment.Remove(variable);
         foreach ((string variable, string value) in plan.Variables)

@@ -99,12 +99,8 @@ internal sealed class SecureCluster : IAsyncDisposable
 
     private void Launch(string name)
     {
-        var start = new ProcessStartInfo(_program, ["--config-file", P($"{name}/etcd.yaml")])
-        {
-            UseShellExecute = false,
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        };
+        ProcessStartInfo start = OurProgram.StartInfo(_program, "--config-file", P($"{name}/etcd.yaml"));
+        (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
         foreach (string variable in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
         Process process = Process.Start(start)!;

@@ -115,7 +115,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
 
     private static async Task WithServerAsync(string[] flags, Func<Task> use)
     {
-        using Process server = Process.Start(new ProcessStartInfo(OurProgram.Path("etcd"), flags) { UseShellExecute = false })!;
+        using Process server = Process.Start(OurProgram.Server(flags))!;
         try
         {
             await use();

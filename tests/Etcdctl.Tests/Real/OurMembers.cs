@@ -55,7 +55,7 @@ internal sealed class OurMembers : IDisposable
         string[] clients = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
         foreach ((string name, string peer, string client) in names.Zip(peers, clients))
         {
-            _members.Add(Process.Start(OurProgram.Path("etcd"),
+            _members.Add(Process.Start(OurProgram.Server(
             [
                 $"--name={name}", $"--data-dir={Folder.Combine(name)}", $"--log-outputs={Folder.Combine($"{name}.log")}",
                 "--bcrypt-cost=4",
@@ -63,7 +63,7 @@ internal sealed class OurMembers : IDisposable
                 $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
                 $"--initial-cluster={string.Join(',', names.Zip(peers, static (one, url) => $"{one}={url}"))}",
                 .. flagsOf(name),
-            ]));
+            ]))!);
         }
         return clients;
     }

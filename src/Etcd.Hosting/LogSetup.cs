@@ -18,13 +18,16 @@ public static class LogSetup
         return new Logger(sink, options.LogLevel, TimeProvider.System);
     }
 
-    /// <exception cref="IOException">The folder of a log file does not exist.</exception>
+    /// <exception cref="IOException">A log file cannot be created.</exception>
     internal static void CheckFolders(ServerOptions options)
     {
         foreach (string name in options.LogOutputs.Where(IsFile))
         {
-            if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(name))))
+            string? folder = Path.GetDirectoryName(Path.GetFullPath(name));
+            if (!Directory.Exists(folder))
                 throw new IOException($"open {name}: no such file or directory");
+            if (!Path.Exists(name) && AccessProblem.Find(folder) is { } denied)
+                throw new IOException($"open {name}: permission denied: {denied.Reason}");
         }
     }
 

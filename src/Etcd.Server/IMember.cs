@@ -95,6 +95,9 @@ public interface IMember
     /// <summary>What this member sees of another, or of itself.</summary>
     PeerCondition ConditionOf(ulong memberId) => default;
 
+    /// <summary>Whether some member may run a release of Go's etcd before that one. A member that does not respond may.</summary>
+    bool MayHaveGoBefore(ClusterVersion release);
+
     ulong CommittedIndex { get; }
 
     ulong AppliedIndex { get; }
@@ -180,6 +183,9 @@ public interface IMember
     /// <summary>Keep-alive of one lease, wherever the leader is.</summary>
     /// <returns>The granted TTL in seconds; 0 if the lease is unknown.</returns>
     ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken);
+
+    /// <summary>Whether a restored cluster has replaced this one, which therefore takes no writes.</summary>
+    bool IsFenced { get; }
 
     /// <summary>Lifts the fences that are in force, on all members and for good.</summary>
     /// <returns>False if there was none.</returns>

@@ -343,6 +343,10 @@ public sealed class Member : IMember, IAsyncDisposable
     /// <exception cref="BootException">It may not.</exception>
     public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.Check(files, options, Logger.None);
 
+    /// <summary>Checks, as a first start does, that <c>--initial-cluster</c> is well formed and names this member.</summary>
+    /// <exception cref="BootException">It does not.</exception>
+    public static void CheckInitialCluster(MemberOptions options) => NewMember.Parse(options.InitialCluster, options.Name);
+
     /// <summary>Completes when the member serves every call; fails if the member stops before.</summary>
     public Task Ready { get; private set; } = Task.CompletedTask;
 
@@ -416,6 +420,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public IQuota Quota { get; }
 
+    public bool IsFenced => _fence.IsClosed;
+
     public long MinimumLeaseSeconds => _options.MinimumLeaseSeconds;
 
     /// <summary>What other members ask of this one beside raft.</summary>
@@ -476,6 +482,8 @@ public sealed class Member : IMember, IAsyncDisposable
         while (id == 0);
         return id;
     }
+
+    public bool MayHaveGoBefore(ClusterVersion release) => _capabilities.MayHaveGoBefore(release);
 
     public PeerCondition ConditionOf(ulong memberId) =>
         memberId == MemberId ? new(TimeSpan.MaxValue, IsOurs: true) : new(_network.ConnectedFor(memberId), _capabilities.IsOurs(memberId));

@@ -24,6 +24,10 @@ public sealed partial record ServiceUnit(
 
     public UnitSandbox Sandbox { get; private init; } = new(static _ => []);
 
+    /// <summary>The <c>Key=value</c> lines that decide what its program sees and may do. Null if another unit with the same lines would not
+    /// be alike, because the user or the path of a credential depends on the unit's name, or a prefix of the command lifts them.</summary>
+    public IReadOnlyList<string>? ExecutionSettings { get; private init; }
+
     /// <returns>Null if no folder has it. A masked unit is passed over: people mask a service to keep it stopped.</returns>
     public static string? Find(string name, IEnumerable<string> folders) => folders.Select(folder => Path.Combine(folder, name))
         .FirstOrDefault(static path => File.Exists(path) && new FileInfo(path).LinkTarget != "/dev/null");
@@ -49,6 +53,8 @@ public sealed partial record ServiceUnit(
         HashSet<string> unset = [.. All("UnsetEnvironment").SelectMany(Words)];
         variables = variables.Where(each => !unset.Overlaps([each.Key, $"{each.Key}={each.Value}"])).ToDictionary();
         string start = All("ExecStart").LastOrDefault() ?? throw new SettingsException($"{path} is not a unit with an ExecStart= line");
+        bool isTiedToUnit = All("DynamicUser").Any() || start[0] is '+' or '!'
+            || variables.Values.Append(start).Any(static value => value.Contains("/run/credentials/", StringComparison.Ordinal));
         return new ServiceUnit(
             Path.GetFileName(path), [.. Words(start).SelectMany(word => Expand(word, variables))], variables,
             All("WorkingDirectory").LastOrDefault("/").TrimStart('-'), All("User").LastOrDefault(""))
@@ -57,6 +63,8 @@ public sealed partial record ServiceUnit(
             Group = All("Group").LastOrDefault(""),
             SupplementaryGroups = [.. All("SupplementaryGroups").SelectMany(Words)],
             Sandbox = new UnitSandbox(All),
+            ExecutionSettings = isTiedToUnit ? null
+                : [.. from key in settings.Keys where ExecutionKey().IsMatch(key) from value in All(key) select $"{key}={value}"],
         };
     }
 
@@ -118,6 +126,12 @@ public sealed partial record ServiceUnit(
 
     [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Quoted();
+
+    [GeneratedRegex(
+        "^(User|Group|SupplementaryGroups|UMask|NoNewPrivileges|TemporaryFileSystem|(Protect|Private|Restrict|SystemCall|Device).*)$"
+            + "|Environment|Capabilit|Credential|Paths$|Director(y|yMode|ies)$",
+        RegexOptions.ExplicitCapture, MatchMilliseconds)]
+    private static partial Regex ExecutionKey();
 
     [GeneratedRegex("%.", RegexOptions.None, MatchMilliseconds)]
     private static partial Regex Specifier();

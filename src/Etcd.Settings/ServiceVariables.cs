@@ -13,6 +13,10 @@ public static class ServiceVariables
 
     public static bool Has(string name) => OutsideService.Of(name) is not null;
 
+    /// <summary>Whether a variable holds a key, a token or a password itself, and not its id or its path.</summary>
+    public static bool IsSecret(string name) =>
+        OutsideService.Of(name)?.Login.Contains(name) == true && name.Split('_')[^1] is "KEY" or "TOKEN" or "SECRET" or "STRING";
+
     /// <summary>Whether a variable is part of a login of which another part is already set.</summary>
     public static bool WouldMixLogins(string name, Func<string, bool> isSet) =>
         OutsideService.Of(name)?.Login is { } login && login.Contains(name) && login.Any(other => other != name && isSet(other));

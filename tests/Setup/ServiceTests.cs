@@ -13,6 +13,8 @@ public sealed class ServiceTests
         init >said; says 'Start it'; says 'max-txn-ops is only in /etc/etcd/etcd.yaml'
         grep ^ETCD_LEADER_PRIORITY= $conf; grep ^ETCD_CERT_FILE= $conf
         test $(stat -c %a /etc/etcd) = 750
+        chown root /etc/etcd/ssl; chmod 755 /etc/etcd/ssl; fails /given/etcd check; says 'could not renew'
+        grep -o 'chown .*' said | sh; /given/etcd check
         """);
 
     [Fact]
@@ -51,7 +53,32 @@ public sealed class ServiceTests
         fails /given/etcd check; says 'wal-dir names a path .* hides'
         echo 'data-dir: /usr/local/data' >$conf; echo ETCD_CONFIG_FILE=$conf >/etc/default/etcd
         fails /given/etcd check; says 'data-dir names a path .* read-only'
-        drop_in ReadWritePaths=/usr/local/data; /given/etcd check
+        drop_in ReadWritePaths=/usr/local/data; fails /given/etcd check; says 'cannot access data directory'
+        grep -o 'install -d .*' said | sh; /given/etcd check
+        """);
+
+    [Fact]
+    public void Check_FindsWhatWouldEndTheStart_AndAReadableSecret() => Run("""
+        install -d -o etcd /var/lib/etcd
+        echo ETCD_LOG_OUTPUTS=/var/log/new.log >$conf; fails /given/etcd check; says 'new.log: permission denied'
+        echo ETCD_AUDIT_LOG_PATH=/var/log/new/audit.log >$conf; fails /given/etcd check; says 'cannot create the audit log'
+        echo ETCD_INITIAL_CLUSTER=other=http://localhost:2380 >$conf; fails /given/etcd check; says "couldn't find local name"
+        echo AWS_SECRET_ACCESS_KEY=x >$conf; /given/etcd check >said; says 'every user can read AWS_SECRET_ACCESS_KEY'
+        grep -o 'chmod .*' said | sh; /given/etcd check >said; says 'Found no problem'
+        """);
+
+    [Fact]
+    public void Check_WithAKeyThatDoesNotOpenTheData_FailsBeforeAndAfterTheStop() => Run("""
+        umask 077; openssl rand -hex 32 >key; openssl rand -hex 32 >other
+        /given/etcd --encryption-key file:key 2>log & member=$!
+        until grep -q 'ready to serve' log; do kill -0 $member; sleep 0.1; done
+        only_its_key_passes() {
+          /given/etcd check -- --encryption-key file:key
+          fails /given/etcd check -- --encryption-key file:other; says 'wrong encryption key'
+          fails /given/etcd check --; says encrypt
+        }
+        fails /given/etcd check -- --encryption-key file:key --force-new-cluster; says 'removes all other members'
+        only_its_key_passes; kill $member; wait; only_its_key_passes
         """);
 
     private static void Run(string script) => ScratchMachine.Run(Path.GetDirectoryName(OurProgram.Path("etcd"))!, $$"""

@@ -1,8 +1,6 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Text.Json;
 using Etcd.Cli;
-using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
 using Etcd.Restoring;
 using Etcd.Server.Boot;
@@ -54,29 +52,21 @@ internal static class CheckCommand
         return await StartCheck.RunAsync(parsed.Options, report, run.Interrupted);
     }
 
-    /// <summary>In another process, because root's shell has rights, files and variables that the service lacks.</summary>
     private static async Task<CheckReport> CheckServiceAsync(CancellationToken cancellationToken)
     {
         try
         {
             ServerLaunch service = FindService(out string[] doubts);
-            using Process check = StartAs(service);
-            string output = await check.StandardOutput.ReadToEndAsync(cancellationToken);
-            await check.WaitForExitAsync(cancellationToken);
-            return check.ExitCode != 0 && output.Length == 0
-                ? NotRun($"exit {check.ExitCode}")
-                : UnitCheck.AddFindings(CheckReport.Parse(output), service).WithWarnings(doubts);
+            return UnitCheck.AddFindings(await ServiceTrial.RunAsync(service, cancellationToken), service).WithWarnings(doubts);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {
-            return NotRun(failure.Message);
+            return new CheckReport().WithProblems(new BootException(
+                $"cannot check the service: {failure.Message}",
+                Environment.IsPrivilegedProcess
+                    ? "correct that, or as the service's user run `etcd check` with --config-file, or with the server's flags after --"
+                    : "run `etcd check` as root, or give it --config-file or the server's flags"));
         }
-
-        static CheckReport NotRun(string cause) => new CheckReport().WithProblems(new BootException(
-            $"cannot check the service: {cause}",
-            Environment.IsPrivilegedProcess
-                ? "correct that, or as the service's user run `etcd check` with --config-file, or with the server's flags after --"
-                : "run `etcd check` as root, or give it --config-file or the server's flags"));
     }
 
     /// <summary>For a unit that starts a script or a container, the settings that <c>init</c> or <c>join</c> wrote stand in.</summary>
@@ -93,40 +83,5 @@ internal static class CheckCommand
             doubts = [$"{unknown.Message}; only {Settings} was checked, as root. Make sure that etcd gets the variables in that file"];
             return ServerLaunch.FromEnvironmentFile(Settings);
         }
-    }
-
-    private static Process StartAs(ServerLaunch service)
-    {
-        string[] withGroups = SwitchToGroupsOf(service.Unit);
-        string[] command = [.. withGroups, Environment.ProcessPath!, "check", "--write-out=json", "--", .. service.Arguments];
-        string user = withGroups.Length > 0 ? "" : service.Unit?.User ?? "";
-        var start = new ProcessStartInfo(command[0], command[1..])
-        {
-            UserName = FileOwner.Find(user) is { } owner ? NameUnlessCurrent(owner) : user,
-            WorkingDirectory = Directory.Exists(service.WorkingDirectory) ? service.WorkingDirectory : "/",
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        };
-        foreach (string name in start.Environment.Keys.Except(["PATH", "DOTNET_ROOT"]).ToArray())
-            start.Environment.Remove(name);
-        foreach ((string name, string value) in service.Variables)
-            start.Environment[name] = value;
-        return Process.Start(start)!;
-
-        static string NameUnlessCurrent(FileOwner owner) => owner.IsCurrentUser ? "" : owner.Name;
-    }
-
-    /// <summary>The words before a command that give it a unit's user and groups. None if the user's own groups will do.</summary>
-    private static string[] SwitchToGroupsOf(ServiceUnit? unit)
-    {
-        const string Script = """
-            PATH=/usr/sbin:/usr/bin:/sbin:/bin; user=$1 group=${2:-$(id -g "$1")}
-            groups=$(echo $group $3 $(id -G "$1" | cut -s -d ' ' -f 2-) | tr ' ' ,); shift 3
-            exec chroot --skip-chdir --userspec="$user:$group" --groups="$groups" / "$@"
-            """;
-        return Environment.IsPrivilegedProcess && unit is { User.Length: > 0 }
-            && (unit.SupplementaryGroups.Count > 0 || (unit.Group.Length > 0 && unit.Group != unit.User))
-                ? ["/bin/sh", "-c", Script, "sh", unit.User, unit.Group, string.Join(' ', unit.SupplementaryGroups)]
-                : [];
     }
 }

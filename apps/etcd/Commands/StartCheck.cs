@@ -7,11 +7,15 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting;
+using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
+using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Tokens;
+using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
@@ -30,6 +34,9 @@ internal static class StartCheck
             Task.Run(() => TokenSetting.Check(options.Member.AuthToken, log), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
             Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
+            Task.Run(() => CheckData(options), cancellationToken),
+            Task.Run(() => CheckForcedStart(options, log), cancellationToken),
+            Task.Run(() => CheckRenewal(options), cancellationToken),
             Task.Run(() => CheckPorts(options), cancellationToken),
         ];
         await Task.WhenAll(checks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -58,10 +65,47 @@ internal static class StartCheck
         $"{store.Url} holds the history of another cluster, so this new one would not be backed up",
         $"give it an archive URL of its own; to bring that cluster back, use etcd init --from {Quote(store.Url)}");
 
+    private static bool IsRunning(ServerOptions options) =>
+        File.Exists(options.Member.DatabasePath) && RealFileSystem.Instance.FindLockHolder(options.Member.DatabasePath) is not null;
+
+    private static void CheckData(ServerOptions options)
+    {
+        Member.CheckAccess(RealFileSystem.Instance, options.Member);
+        bool usesInitialCluster = options.Given.ContainsKey(MemberSettings.InitialCluster) && options.InitialCluster.Length > 0
+            && options.Given.GetValueOrDefault("proxy", "off") == "off" && !Member.HasBegun(RealFileSystem.Instance, options.Member);
+        if (usesInitialCluster)
+            Member.CheckInitialCluster(options.Member);
+    }
+
+    /// <summary>The flag is meant for one start of a stopped member. On a running one, it was probably forgotten.</summary>
+    private static void CheckForcedStart(ServerOptions options, Logger log)
+    {
+        const string Effect = "force-new-cluster is set, so the next start removes all other members";
+        if (!options.Member.ForceNewCluster)
+            return;
+        if (IsRunning(options))
+            throw new BootException(Effect, "unless you want that, remove it from the settings before the member restarts");
+        log.Warn(Effect);
+    }
+
+    private static void CheckRenewal(ServerOptions options)
+    {
+        if (KeeperSetup.PkiOf(options, Logger.None) is not { } pki)
+            return;
+        AccessProblem[] closed = [.. pki.Certificates.Pairs.Select(static pair => Path.GetDirectoryName(pair.CertificateFile) ?? "")
+            .Prepend(pki.CaDirectory).Distinct(StringComparer.Ordinal).Select(AccessProblem.Find).OfType<AccessProblem>()];
+        if (closed is not [var first, ..])
+            return;
+        string folders = string.Join(' ', closed.Select(static each => Quote(each.Path)));
+        throw new BootException(
+            $"the member could not renew its certificates: {first.Reason}",
+            first.Owner.Length > 0 ? $"chown -R {first.User} {folders}" : $"add ReadWritePaths={folders} with `systemctl edit etcd`");
+    }
+
     private static void CheckPorts(ServerOptions options)
     {
         // A member that runs has them itself.
-        if (!File.Exists(options.Member.DatabasePath) || RealFileSystem.Instance.FindLockHolder(options.Member.DatabasePath) is null)
+        if (!IsRunning(options))
             ReservedListeners.Take(options).Dispose();
     }
 
@@ -70,6 +114,14 @@ internal static class StartCheck
         using Keyring keys = EncryptionSetup.OpenKeys(options, log);
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
+        try
+        {
+            StoredKeys.Open(RealFileSystem.Instance, options.Member with { Keys = keys }, !IsRunning(options), cancellationToken);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // The check of the data directory reports that, with its fix.
+        }
     }
 
     private static async Task CheckArchiveAsync(ServerOptions options, CancellationToken cancellationToken)

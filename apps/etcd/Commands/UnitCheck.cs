@@ -16,7 +16,7 @@ internal static class UnitCheck
             return report;
         ILookup<bool, SkippedLine> skipped = FindSkipped(service).ToLookup(IsSetting);
         return report.WithProblems(Explain(skipped[true])).WithWarnings(skipped[false].Select(static line => line.Problem))
-            .WithProblems(FindClosedPaths(service, unit.Sandbox));
+            .WithProblems(FindClosedPaths(service, unit.Sandbox)).WithWarnings(FindReadableSecrets(service));
     }
 
     /// <summary>A file that the server itself reads as YAML loses nothing.</summary>
@@ -43,6 +43,14 @@ internal static class UnitCheck
             return null;
         }
     }
+
+    /// <summary>systemd reads these files as root, so nobody else needs to.</summary>
+    private static IEnumerable<string> FindReadableSecrets(ServerLaunch service) =>
+        from path in service.Unit!.EnvironmentFiles.Except([FindConfigFile(service) ?? ""])
+        where !OperatingSystem.IsWindows() && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
+            && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.OtherExecute)
+        from name in new SettingsFile(path, isYaml: false, isOfUnit: true).Values.Keys.Where(ServiceVariables.IsSecret).Take(1)
+        select $"every user can read {name} in {path}; run: chmod o-r {path}";
 
     private static IEnumerable<BootException> FindClosedPaths(ServerLaunch service, UnitSandbox sandbox)
     {

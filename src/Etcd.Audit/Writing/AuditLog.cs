@@ -118,6 +118,8 @@ public sealed class AuditLog : IDisposable
             if (files.FileExists(folder))
                 throw new AuditException($"{folder} is not a folder", "make it one, or correct --audit-log-path");
         }
+        if (folder is not null && !files.FileExists(options.Path) && files.FindAccessProblem(folder) is { } closed)
+            throw new AuditException($"cannot create the audit log: {closed.Reason}", "give it a folder that the server's user owns");
     }
 
     /// <exception cref="AuditException">The file or the signing key cannot be used.</exception>

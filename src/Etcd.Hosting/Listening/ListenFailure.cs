@@ -42,7 +42,8 @@ internal static class ListenFailure
             SocketError.AddressAlreadyInUse => $"stop the process that listens there (ss -ltnp 'sport = :{port}' names it), or choose another address with {flag}",
             SocketError.AddressNotAvailable => $"{flag} must name an address of this machine (ip addr lists them), or 0.0.0.0 for all of them",
             SocketError.AccessDenied when !isPath && ushort.TryParse(port, out ushort number) && number < FirstOrdinaryPort =>
-                $"ports below {FirstOrdinaryPort} need AmbientCapabilities=CAP_NET_BIND_SERVICE in the unit file; or choose another port with {flag}",
+                $"ports below {FirstOrdinaryPort} need AmbientCapabilities=CAP_NET_BIND_SERVICE and "
+                    + $"CapabilityBoundingSet=CAP_NET_BIND_SERVICE in the unit file; or choose another port with {flag}",
             _ => $"choose another address with {flag}",
         };
     }

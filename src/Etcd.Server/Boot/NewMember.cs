@@ -59,7 +59,7 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
     internal static BootException Refused(string text) =>
         new(text, "make --name, --initial-cluster and --initial-advertise-peer-urls agree with each other");
 
-    private static InitialCluster Parse(string text, string ownName)
+    internal static InitialCluster Parse(string text, string ownName)
     {
         if (!InitialCluster.TryParse(text, out InitialCluster? cluster, out string? error))
             throw Refused(error);

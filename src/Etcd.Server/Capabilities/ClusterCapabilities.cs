@@ -34,6 +34,10 @@ internal sealed class ClusterCapabilities(
 
     private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
 
+    /// <inheritdoc cref="IMember.MayHaveGoBefore"/>
+    public bool MayHaveGoBefore(ClusterVersion release) =>
+        cluster.Current.Version < release && Others.Any(member => member.IsStarted && IsOurs(member.Id) != true);
+
     /// <summary>To be called before each use of a feature. Asks only the members that are not known to have it.</summary>
     /// <returns>Null if every member has it.</returns>
     public ValueTask<Obstacle?> FindObstacleAsync(Feature feature, CancellationToken cancellationToken)

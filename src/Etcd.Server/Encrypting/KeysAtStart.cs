@@ -4,9 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Peers;
-using Etcd.Store.Backend;
 using Etcd.Store.Membership;
-using Etcd.Wal;
 
 namespace Etcd.Server.Encrypting;
 
@@ -15,25 +13,12 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
 {
     private readonly Keyring _keys = options.Keys;
 
-    /// <summary>Before any file is changed. The key of the last segment is the one that the member wrote with; a restored directory has one
-    /// only in its database.</summary>
+    /// <summary>Opens the stored keys, before any file is changed.</summary>
     /// <exception cref="KeyException">The files are encrypted, and the keys do not open them.</exception>
     public void Unlock(CancellationToken cancellationToken)
     {
-        DataKey? ofDatabase = null;
-        try
-        {
-            ofDatabase = Open(DatabasePeek.ReadKeyHeader(files, options.DatabasePath), options.DatabasePath);
-        }
-        catch (Foundation.CorruptException)
-        {
-            // It shows again when the database is opened, and the repair needs the key of the log.
-        }
-        string? tail = WriteAheadLog.Exists(files, options.LogDirectory) ? WalReader.Segments(files, options.LogDirectory)[^1] : null;
-        if (((tail is null ? null : Open(WalReader.ReadKeyHeader(files, tail), tail)) ?? ofDatabase) is { } key)
+        if (StoredKeys.Open(files, options, readsDatabase: true, cancellationToken) is { } key)
             _keys.Use(key);
-
-        DataKey? Open(byte[]? header, string path) => header is null ? null : _keys.Open(header, path, cancellationToken);
     }
 
     /// <summary>Makes a data key if there is none yet, or if the operator's keys have changed.</summary>

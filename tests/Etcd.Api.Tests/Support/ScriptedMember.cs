@@ -101,6 +101,10 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public ValueTask<Store.Lease.LeaseStatus?> LeaseTimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) => throw NotScripted();
 
+    public bool IsFenced => false;
+
+    public bool MayHaveGoBefore(ClusterVersion release) => false;
+
     public long MinimumLeaseSeconds => throw NotScripted();
 
     public long NextLeaseId() => throw NotScripted();

@@ -15,6 +15,10 @@ public sealed class MixedVerdictTests
         ("role/grant", """{"name":"app"}""", false),
         ("user/add", """{"name":"bob","password":"x","hashedPassword":"?"}""", true),
         ("user/add", $$"""{"name":"long","password":"{{new string('p', 73)}}"}""", false),
+        ("user/add", $$"""{"name":"{{new string('u', 32_769)}}","password":"x"}""", false),
+        ("role/add", $$"""{"name":"{{new string('é', 16_385)}}"}""", false),
+        ("role/add", $$"""{"name":"{{new string('r', 32_768)}}"}""", true),
+        ("user/changepw", """{"name":"root"}""", false),
         ("user/changepw", """{"name":"root","hashedPassword":"?"}""", false),
         ("user/changepw", """{"name":"root","hashedPassword":"YW Jj"}""", false),
         ("user/changepw", """{"name":"root","hashedPassword":"YWJj"}""", false),
@@ -30,13 +34,8 @@ public sealed class MixedVerdictTests
         ours.Ctl.Run("user", "add", "root:secret");
         ours.Ctl.Run("user", "grant-role", "root", "root");
         ours.Ctl.Run("role", "add", "app");
-        using var http = new HttpClient();
         foreach ((string path, string body, bool isAccepted) in s_disputed)
-        {
-            using var content = new StringContent(body);
-            using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{ours.Endpoint}/v3/auth/{path}"), content);
-            Assert.Equal((body, isAccepted), (body, response.IsSuccessStatusCode));
-        }
+            Assert.Equal((body, isAccepted), (body, await IsAcceptedAsync(ours, $"auth/{path}", body)));
         ours.Ctl.Run("auth", "enable");
 
         foreach (EtcdProcess writer in cluster.Members)
@@ -45,6 +44,63 @@ public sealed class MixedVerdictTests
             Assert.All(cluster.Members, reader =>
                 Assert.Equal(writer.Endpoint, reader.Ctl.As("root:secret").Run("get", "k", "--print-value-only").Trim()));
         }
+    }
+
+    /// <summary>In base64, YQ== is the key a, Yg== is b, and AA== is the end of all keys.</summary>
+    [Fact]
+    public async Task Requests_ThatSplitOrCrashGoMembers_LeaveAllEqual()
+    {
+        const string Put = """{"request_put":{"key":"Yg=="}}""", Keep = """{"request_put":{"key":"Yg==","ignore_value":true}}""";
+        const string DeleteAll = """{"request_delete_range":{"key":"YQ==","range_end":"AA=="}}""";
+        static string Read(int revision) => $$$"""{"request_range":{"key":"Yg==","revision":{{{revision}}}}}""";
+        static string Txn(string success, string failure = "") => $$"""{"success":[{{success}}],"failure":[{{failure}}]}""";
+        (string Path, string Body, bool IsAccepted)[] requests =
+        [
+            ("kv/txn", Txn($"{DeleteAll},{Put}"), true),
+            ("kv/txn", Txn($"{Read(2)},{Put}", Read(99)), true),
+            ("kv/compaction", """{"revision":3}""", true),
+            ("kv/txn", Txn($"{Read(2)},{Put}"), false),
+            ("kv/txn", Txn($"{Put},{Read(99)}"), false),
+            ("kv/txn", Txn($"{DeleteAll},{Keep}"), false),
+            ("kv/txn", Txn($$"""{"request_txn":{{Txn(DeleteAll)}}},{{Keep}}"""), false),
+            ("kv/txn", Txn(Keep, DeleteAll), true),
+            ("kv/txn", Txn($"{Keep},{DeleteAll}"), true),
+            ("maintenance/downgrade", """{"action":"ENABLE","version":"3.3"}""", false),
+            ("maintenance/downgrade", """{"action":"CANCEL"}""", true),
+            .. ((string[])["http://127.0.0.1 :1", "http://[::1%lo]:1", "http://u p@127.0.0.1:1", "http://127.0.0.1:1#%zz", "unix://s"])
+                .Select(static url => ("cluster/member/add", $$"""{"isLearner":true,"peerURLs":["{{url}}"]}""", false)),
+        ];
+        using ProcessCluster cluster = StartMixed();
+
+        foreach ((string path, string body, bool isAccepted) in requests)
+        {
+            Assert.Equal((body, isAccepted), (body, await IsAcceptedAsync(cluster.Members[0], path, body)));
+            Assert.Single(cluster.Members.Select(static member => (long)member.Ctl.Json("get", "b")["header"]!["revision"]!).Distinct());
+        }
+    }
+
+    /// <summary>The user has an empty password, and a second permission that lies inside the reversed range.</summary>
+    [Fact]
+    public async Task Transaction_OfAUserWithAReversedRange_IsAppliedEverywhere()
+    {
+        const string Login = """{"name":"app"}""";
+        using ProcessCluster cluster = StartMixed();
+        EtcdProcess ours = cluster.Members[0];
+        Assert.True(await IsAcceptedAsync(ours, "auth/user/add", Login));
+        string[] commands =
+        [
+            "user add root:secret", "user grant-role root root", "role add app", "user grant-role app app",
+            "role grant-permission app readwrite b", "role grant-permission app readwrite c", "auth enable",
+        ];
+        foreach (string command in commands)
+            ours.Ctl.Run(command.Split(' '));
+        string token = (string)(await PostAsync(ours, "auth/authenticate", Login))!["token"]!;
+
+        Assert.NotNull(await PostAsync(ours, "kv/txn", """
+            {"success":[{"request_put":{"key":"Yg==","value":"eA=="}},{"request_delete_range":{"key":"Yw==","range_end":"YQ=="}}]}
+            """, token));
+
+        Assert.All(cluster.Members, each => Assert.Equal("x", each.Ctl.As("root:secret").Run("get", "b", "--print-value-only").Trim()));
     }
 
     [Fact]
@@ -68,6 +124,20 @@ public sealed class MixedVerdictTests
             JsonArray listed = member.Ctl.Json("member", "list")["members"]!.AsArray();
             Assert.Equal([id], listed.Where(static each => each!["isLearner"] is not null).Select(static each => (ulong)each!["ID"]!));
         });
+    }
+
+    private static async Task<bool> IsAcceptedAsync(EtcdProcess member, string path, string body) =>
+        await PostAsync(member, path, body) is not null;
+
+    /// <returns>Null if the request is rejected.</returns>
+    private static async Task<JsonNode?> PostAsync(EtcdProcess member, string path, string body, string? token = null)
+    {
+        using var http = new HttpClient();
+        if (token is not null)
+            http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", token);
+        using var content = new StringContent(body);
+        using HttpResponseMessage response = await http.PostAsync(new Uri($"http://{member.Endpoint}/v3/{path}"), content);
+        return response.IsSuccessStatusCode ? JsonNode.Parse(await response.Content.ReadAsStringAsync()) : null;
     }
 
     private static ProcessCluster StartMixed() =>

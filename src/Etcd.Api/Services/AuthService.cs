@@ -123,6 +123,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             return EtcdError.UserEmpty;
         if (space.CheckMemory() is { } full)
             return full;
+        if (AuthStore.ValidateName(request.Name) is { } invalid)
+            return invalid;
         if (request.Options is not { NoPassword: true })
             (request.Password, request.HashedPassword) = await PrepareForLogAsync(request.Password, call.CancellationToken);
         return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserAdd, request.ToByteArray()));
@@ -143,7 +145,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     /// <summary>Puts a password in the one form that every member of the cluster reads.</summary>
     private async ValueTask<(string Password, string Hash)> PrepareForLogAsync(string password, CancellationToken cancellationToken)
     {
-        if (ClusterKnowsHashes)
+        // Etcd 3.4 hashes an empty password itself, and later releases need its hash.
+        if (ClusterKnowsHashes || password.Length == 0)
             return ("", await member.HashPasswordAsync(password, cancellationToken));
         return DisputedRequests.CheckPassword(password) is { } disputed ? throw new EtcdException(disputed) : (password, "");
     }

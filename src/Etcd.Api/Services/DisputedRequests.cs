@@ -15,22 +15,22 @@ internal sealed class DisputedRequests(IMember member)
 {
     private static readonly EtcdError s_hashBesideV34 = new(
         StatusCode.FailedPrecondition,
-        "etcdserver: a member that runs etcd 3.4 would ignore hashedPassword and set an empty password; send the password itself");
+        "etcdserver: a member that runs etcd 3.4 ignores hashedPassword and would set an empty password; send the password itself");
 
-    private bool MayHaveV34Member => member.Cluster.Current is var cluster && cluster.Version < ClusterVersion.V35
-        && cluster.Members.Any(other => member.ConditionOf(other.Id).IsOurs != true);
-
-    /// <summary>Etcd 3.4.23 accepts any range, and crashes without a permission.</summary>
-    public static EtcdError? Check(RequestKind kind, ReadOnlySpan<byte> request) => kind == RequestKind.AuthRoleGrantPermission
-        ? AuthStore.Validate(AuthRoleGrantPermissionRequest.Parser.ParseFrom(request).Perm)
-        : null;
+    /// <summary>Etcd 3.4.23 accepts any range, and crashes without a permission. All releases crash at an overlong name.</summary>
+    public static EtcdError? Check(RequestKind kind, ReadOnlySpan<byte> request) => kind switch
+    {
+        RequestKind.AuthRoleGrantPermission => AuthStore.Validate(AuthRoleGrantPermissionRequest.Parser.ParseFrom(request).Perm),
+        RequestKind.AuthRoleAdd => AuthStore.ValidateName(AuthRoleAddRequest.Parser.ParseFrom(request).Name),
+        _ => null,
+    };
 
     /// <summary>Checks a password that enters the log in clear text. Some builds of 3.4 shorten a long one, and others reject it.</summary>
     public static EtcdError? CheckPassword(string password) =>
         Encoding.UTF8.GetByteCount(password) > Bcrypt.MaxPasswordBytes ? EtcdError.PasswordTooLong : null;
 
-    /// <summary>Checks a hash that the client has made. Unlike .NET, Go allows no spaces or tabs in base64.</summary>
+    /// <summary>Checks a hash that the client has made, or the lack of one. Unlike .NET, Go allows no spaces or tabs in base64.</summary>
     public EtcdError? CheckHash(string hash) =>
         !Base64.IsValid(hash) || hash.AsSpan().ContainsAny(' ', '\t') ? EtcdError.PasswordForNoPasswordUser
-        : hash.Length > 0 && MayHaveV34Member ? s_hashBesideV34 : null;
+        : member.MayHaveGoBefore(ClusterVersion.V35) ? s_hashBesideV34 : null;
 }

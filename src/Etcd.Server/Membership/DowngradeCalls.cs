@@ -26,7 +26,8 @@ internal sealed class DowngradeCalls(Cluster cluster, Proposer proposer, Func<Ca
         }
         if (action == Action.Enable)
             await SetAsync(new DowngradeInfoSetRequest { Enabled = true, Ver = Normal(version) }, cancellationToken);
-        else if (action == Action.Cancel)
+        // Etcd 3.4 knows no downgrades, and crashes when it applies such an entry.
+        else if (action == Action.Cancel && (current >= ClusterVersion.V35 || cluster.Current.Downgrade.Enabled))
             await SetAsync(new DowngradeInfoSetRequest { Enabled = false }, cancellationToken);
         return $"{current.Major}.{current.Minor}";
     }
@@ -41,7 +42,7 @@ internal sealed class DowngradeCalls(Cluster cluster, Proposer proposer, Func<Ca
     private void Validate(ClusterVersion current, string version)
     {
         string[] parts = version.Split('.');
-        if (int.Parse(parts[0]) != current.Major || int.Parse(parts[1]) != current.Minor - 1)
+        if (int.Parse(parts[0]) != current.Major || int.Parse(parts[1]) != current.Minor - 1 || current < ClusterVersion.V35)
             throw new EtcdException(EtcdError.InvalidDowngradeTargetVersion);
         if (cluster.Current.Downgrade.Enabled)
             throw new EtcdException(EtcdError.DowngradeInProcess);

@@ -21,12 +21,10 @@ internal sealed class MembershipCalls(
     /// <summary>How long a member must have answered to count in these checks.</summary>
     private static readonly TimeSpan s_healthy = TimeSpan.FromSeconds(5);
 
-    /// <summary>How many learners every member accepts. Below version 3.6, a member that does not respond may run Go's etcd.</summary>
-    private int LearnerLimit =>
-        cluster.Current is var current && current.Version < ClusterVersion.V36
-        && current.Members.Any(other => other.Id != memberId && other.IsStarted && capabilities.IsOurs(other.Id) != true)
-            ? Math.Min(options.MaxLearners, Cluster.LearnerLimitBeforeV36)
-            : options.MaxLearners;
+    /// <summary>How many learners every member accepts.</summary>
+    private int LearnerLimit => capabilities.MayHaveGoBefore(ClusterVersion.V36)
+        ? Math.Min(options.MaxLearners, Cluster.LearnerLimitBeforeV36)
+        : options.MaxLearners;
 
     /// <exception cref="EtcdException">Refused here or by the log, or not decided in time.</exception>
     public async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(MembershipRequest request, CancellationToken cancellationToken)
@@ -136,11 +134,11 @@ internal sealed class MembershipCalls(
     private bool IsOneLearnerTooMany(MembershipRequest request, int limit) =>
         request.Action == MembershipAction.AddLearner && cluster.Current.LearnerCount >= limit;
 
-    private static bool TryNormalize(IReadOnlyList<string> typed, out IReadOnlyList<string> urls)
+    private bool TryNormalize(IReadOnlyList<string> typed, out IReadOnlyList<string> urls)
     {
         bool isSound = PeerUrls.TryNormalize(typed.ToArray(), out IReadOnlyList<string>? normal, out _);
         urls = normal ?? [];
-        return isSound;
+        return isSound && urls.All(url => GoPeerUrl.IsAccepted(url, byV34: capabilities.MayHaveGoBefore(ClusterVersion.V35)));
     }
 
     // No cluster is left after it, so it is refused without strict checks, too. Etcd's members would stop for good when they apply it.

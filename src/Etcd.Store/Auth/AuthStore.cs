@@ -1,3 +1,4 @@
+using System.Text;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -12,6 +13,12 @@ namespace Etcd.Store.Auth;
 public sealed class AuthStore
 {
     private const long RecordBytes = 400, RecordCopies = 8;
+
+    /// <summary>A name is a key of the database, which has this limit.</summary>
+    private const int MaxNameBytes = 32_768;
+
+    private static readonly EtcdError s_nameTooLong = new(
+        StatusCode.InvalidArgument, $"etcdserver: the name of a user or role can have at most {MaxNameBytes} bytes");
 
     private readonly IBackend _backend;
     private readonly IAuthTokens _tokens;
@@ -116,6 +123,8 @@ public sealed class AuthStore
     {
         if (request.Name.Length == 0)
             return EtcdError.UserEmpty;
+        if (ValidateName(request.Name) is { } invalid)
+            return invalid;
         if (_current.Users.ContainsKey(request.Name))
             return EtcdError.UserAlreadyExists;
         var user = new User { Name = ByteString.CopyFromUtf8(request.Name), Options = request.Options ?? new UserAddOptions() };
@@ -181,6 +190,8 @@ public sealed class AuthStore
     {
         if (name.Length == 0)
             return EtcdError.RoleEmpty;
+        if (ValidateName(name) is { } invalid)
+            return invalid;
         if (_current.Roles.ContainsKey(name))
             return EtcdError.RoleAlreadyExists;
         CommitRole(new Role { Name = ByteString.CopyFromUtf8(name) });
@@ -219,6 +230,9 @@ public sealed class AuthStore
             : role.KeyPermission;
         return null;
     }
+
+    /// <summary>Why no user or role of this name could be stored; null if one can.</summary>
+    public static EtcdError? ValidateName(string name) => Encoding.UTF8.GetByteCount(name) > MaxNameBytes ? s_nameTooLong : null;
 
     /// <summary>Why no role could get this permission; null if it is well formed.</summary>
     public static EtcdError? Validate(Permission? permission) =>

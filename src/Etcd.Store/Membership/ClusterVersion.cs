@@ -11,6 +11,8 @@ public readonly record struct ClusterVersion(int Major, int Minor, int Patch) : 
 
     public static ClusterVersion V36 => new(3, 6, 0);
 
+    public static ClusterVersion V37 => new(3, 7, 0);
+
     /// <summary>Reads X.Y.Z; a pre-release or build part (<c>-rc.1</c>, <c>+git</c>) is allowed and dropped.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out ClusterVersion version)
     {

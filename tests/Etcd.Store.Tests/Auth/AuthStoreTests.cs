@@ -115,6 +115,17 @@ public sealed class AuthStoreTests
         Assert.Empty(_auth.Current.Users["root"].Roles);
     }
 
+    /// <summary>A log or an archive may have such an entry, and must still replay.</summary>
+    [Fact]
+    public void Add_NameThatTheDatabaseCannotStore_IsRejected()
+    {
+        string name = new('n', 32_769);
+
+        Assert.Equal(StatusCode.InvalidArgument, _auth.AddRole(name)?.Code);
+        Assert.Equal(StatusCode.InvalidArgument, _auth.AddUser(new() { Name = name }, new byte[Bcrypt.SaltBytes])?.Code);
+        Assert.Empty(_backend.Dump(Bucket.AuthRoles).Concat(_backend.Dump(Bucket.AuthUsers)));
+    }
+
     [Fact]
     public void AddRole_RefusalsInOrder()
     {

@@ -1,0 +1,129 @@
+using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
+using Google.Protobuf;
+
+namespace Etcd.Api.Services;
+
+/// <summary>A writing transaction that a member of Go's etcd might apply differently (docs/adr/0080-one-entry-one-result.md). These are
+/// rare, so they are decoded into objects.</summary>
+internal sealed class DisputedTxn
+{
+    private readonly TxnRequest _txn;
+
+    private DisputedTxn(TxnRequest txn) => _txn = txn;
+
+    /// <summary>Whether a put keeps the value or the lease of a key that an earlier delete without an end has removed. Go's etcd overlooks
+    /// that in its check for duplicate keys, and crashes when it applies the entry.</summary>
+    public bool KeepsDeletedKey => KeepsKeyFrom(_txn, deletedFrom: null, out _);
+
+    /// <summary>Whether a range names a revision. Before 3.7, the other members skip ranges, and write even if one would fail.</summary>
+    public bool ReadsAtRevision => OperationsOf(_txn).Any(static operation => operation.RequestRange is { Revision: not 0 });
+
+    /// <param name="request">A valid TxnRequest.</param>
+    /// <returns>Null if all releases agree about it.</returns>
+    public static DisputedTxn? Find(ReadOnlySpan<byte> request)
+    {
+        if (!IsSuspect(request))
+            return null;
+        // The validation has limited the depth, and allows more than the parser does by default.
+        using var input = CodedInputStream.CreateWithLimits(new MemoryStream(request.ToArray()), int.MaxValue, int.MaxValue);
+        return new(TxnRequest.Parser.ParseFrom(input));
+    }
+
+    /// <summary>Encodes a transaction without writes that takes the same branches and fails for the same revisions.</summary>
+    public byte[] EncodeTrial()
+    {
+        static IEnumerable<RequestOp> Probe(IEnumerable<RequestOp> branch) => branch.Select(static operation => operation.RequestRange)
+            .Where(static range => range is { Revision: not 0 })
+            .Select(static one => new RequestOp { RequestRange = new() { Key = one.Key, Revision = one.Revision, CountOnly = true } });
+
+        var trial = new TxnRequest { Compare = { _txn.Compare }, Success = { Probe(_txn.Success) }, Failure = { Probe(_txn.Failure) } };
+        return trial.ToByteArray();
+    }
+
+    /// <summary>Encodes it with each reversed range ending at its own key, which is just as empty. Whether Go's etcd permits a reversed
+    /// range depends on the shape of the user's tree of permissions.</summary>
+    public byte[] EncodeForLog()
+    {
+        ReplaceReversedRanges(_txn);
+        return _txn.ToByteArray();
+    }
+
+    private static bool IsSuspect(ReadOnlySpan<byte> request)
+    {
+        TxnRequestFields txn = TxnRequestFields.Parse(request);
+        foreach (ReadOnlySpan<byte> encoded in txn.Compares)
+        {
+            if (CompareFields.Parse(encoded) is var compare && IsReversed(compare.Key, compare.RangeEnd))
+                return true;
+        }
+        return IsSuspect(txn.Success) || IsSuspect(txn.Failure);
+    }
+
+    private static bool IsSuspect(RepeatedField branch)
+    {
+        foreach (ReadOnlySpan<byte> encoded in branch)
+        {
+            RequestOpFields operation = RequestOpFields.Parse(encoded);
+            bool isSuspect = operation.Kind switch
+            {
+                RequestOpKind.Range => RangeRequestFields.Parse(operation.Request) is var range
+                    && (range.Revision != 0 || IsReversed(range.Key, range.RangeEnd)),
+                RequestOpKind.DeleteRange => DeleteRangeRequestFields.Parse(operation.Request) is var delete
+                    && (delete.RangeEnd is [0] || IsReversed(delete.Key, delete.RangeEnd)),
+                RequestOpKind.Txn => IsSuspect(operation.Request),
+                _ => false,
+            };
+            if (isSuspect)
+                return true;
+        }
+        return false;
+    }
+
+    private static bool IsReversed(ReadOnlySpan<byte> key, ReadOnlySpan<byte> end) =>
+        end is not ([] or [0]) && end.SequenceCompareTo(key) < 0;
+
+    private static IEnumerable<RequestOp> OperationsOf(TxnRequest txn) => txn.Success.Concat(txn.Failure);
+
+    private static void ReplaceReversedRanges(TxnRequest txn)
+    {
+        static ByteString EndOf(ByteString key, ByteString end) => IsReversed(key.Span, end.Span) ? key : end;
+
+        foreach (Compare compare in txn.Compare)
+            compare.RangeEnd = EndOf(compare.Key, compare.RangeEnd);
+        foreach (RequestOp operation in OperationsOf(txn))
+        {
+            if (operation.RequestRange is { } range)
+                range.RangeEnd = EndOf(range.Key, range.RangeEnd);
+            else if (operation.RequestDeleteRange is { } delete)
+                delete.RangeEnd = EndOf(delete.Key, delete.RangeEnd);
+            else if (operation.RequestTxn is { } nested)
+                ReplaceReversedRanges(nested);
+        }
+    }
+
+    /// <param name="deletedFrom">The key from which on all may be deleted before this transaction; null for none.</param>
+    /// <param name="afterwards">The same after it.</param>
+    private static bool KeepsKeyFrom(TxnRequest txn, ByteString? deletedFrom, out ByteString? afterwards)
+    {
+        afterwards = deletedFrom;
+        foreach (IEnumerable<RequestOp> branch in (IEnumerable<RequestOp>[])[txn.Success, txn.Failure])
+        {
+            ByteString? from = deletedFrom;
+            foreach (RequestOp operation in branch)
+            {
+                if (operation.RequestDeleteRange is { RangeEnd.Span: [0] } delete)
+                    from = Lower(from, delete.Key);
+                if (operation.RequestPut is { } put && (put.IgnoreValue || put.IgnoreLease) && Lower(from, put.Key) == from)
+                    return true;
+                if (operation.RequestTxn is { } nested && KeepsKeyFrom(nested, from, out from))
+                    return true;
+            }
+            afterwards = Lower(afterwards, from);
+        }
+        return false;
+    }
+
+    private static ByteString? Lower(ByteString? left, ByteString? right) =>
+        left is null || (right is not null && right.Span.SequenceCompareTo(left.Span) < 0) ? right : left;
+}

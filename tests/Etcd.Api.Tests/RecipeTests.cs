@@ -1,10 +1,13 @@
 using Etcd.Api.Tests.Support;
+using Etcd.Archive.Forks;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
@@ -48,6 +51,27 @@ public sealed class RecipeTests(ServerFixture fixture) : IClassFixture<ServerFix
         Assert.False(third.IsCompleted);
         await Client.CallAsync<UnlockResponse>(UnlockPath, new UnlockRequest { Key = next.Key });
         await third;
+    }
+
+    [Fact]
+    public async Task Lock_HolderExpiresBehindAFence_IsNotHandedOn()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        var request = new LockRequest { Name = Bytes("lock") };
+        LockResponse held = await server.Client.CallAsync<LockResponse>(LockPath, request);
+        Task<GrpcStatus> waiting = server.Client.StatusAsync(LockPath, request);
+        while (server.Member.Kv.KeyCount < 2)
+            await Task.Yield();
+        Task ProposeAsync(RequestKind kind, IMessage change) =>
+            server.Member.ProposeAsync(kind, change.ToByteArray(), Identity.None, CancellationToken.None).AsTask();
+
+        // They are queued together, so the fence is in the log before the short lease can end.
+        await Task.WhenAll(
+            ProposeAsync(RequestKind.LeaseGrant, new LeaseGrantRequest { ID = 1, TTL = 3 }),
+            ProposeAsync(RequestKind.Put, new PutRequest { Key = held.Key, Lease = 1 }),
+            ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = new FenceRoles(server.Member.ClusterId).Fenced("1") }));
+
+        Assert.Equal(EtcdError.Fenced.Message, (await waiting).Message);
     }
 
     [Fact]

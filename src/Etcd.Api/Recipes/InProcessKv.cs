@@ -23,6 +23,9 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     /// <summary>What a recipe adds to a name to make a key: a slash and a lease id in hex.</summary>
     private const int KeySuffixBytes = 17;
 
+    /// <inheritdoc cref="IMember.IsFenced"/>
+    public bool IsFenced => member.IsFenced;
+
     /// <returns>The answer, its header with nothing but the revision.</returns>
     public async ValueTask<TxnResponse> TxnAsync(ServerCall call, TxnRequest request)
     {

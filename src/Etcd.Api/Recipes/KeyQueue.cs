@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Mvcc;
@@ -59,6 +60,9 @@ internal sealed class KeyQueue
                 Limit = 1,
                 KeysOnly = true,
             });
+            // Leases expire behind a fence, but the owner may be at work in the restored cluster.
+            if (_kv.IsFenced)
+                throw new EtcdException(EtcdError.Fenced);
             if (older.Kvs.Count == 0)
                 return;
             await WaitForDeletionAsync(call, older.Kvs[0].Key, older.Header.Revision);

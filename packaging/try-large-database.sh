@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # try-large-database.sh [PACKAGES]: three members from the .deb under a real systemd, with mutual TLS, encryption, the audit log and an
-# archive, and a database of twice their memory. They compact, defragment, save a snapshot, rotate their keys and restart under a writing
-# client. It needs what try-packages.sh needs, and `./dev setup`. Everything runs in a network namespace of its own.
+# archive, and a database of twice their memory. Under a writing client they compact, defragment, save a snapshot, rotate their keys,
+# restart, fail over to a standby and come back. It needs what try-packages.sh needs, and `./dev setup`. Everything runs in a network
+# namespace of its own.
 #
 #   MEMORY_MB=512    DATABASE_MB=1024
 # shellcheck disable=SC2016 # What runs inside is in single quotes.
@@ -13,7 +14,7 @@ work=${TMPDIR:-/tmp}/etcd-try-packages
 base=$work/$release
 memory=$((${MEMORY_MB:-512} << 20)) database_mb=${DATABASE_MB:-1024}
 source packaging/debian-site.sh
-archive=s3://backups/etcd key=file:/etc/etcd/encryption.key members=(a b c) groups=()
+archive=s3://backups/etcd key=file:/etc/etcd/encryption.key data=/var/lib/etcd/default members=(a b c) groups=()
 variables=("AWS_ENDPOINT_URL=http://$host:9000" AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=backup-secret AWS_EC2_METADATA_DISABLED=true)
 
 say()  { printf '%s\n' "$SECONDS s: $*" >&2; }
@@ -29,10 +30,11 @@ on() { nsenter -t "${init_pids[$1]}" -a env -i HOME=/root PATH=/usr/sbin:/usr/bi
 as_root() { on "$1" sh -c '. /etc/etcd/etcdctl.env && etcdctl --dial-timeout=30s --command-timeout=15m "$@"' sh "${@:2}"; }
 metric() { on "$1" curl -sf http://127.0.0.1:2381/metrics | awk -v name="$2" '$1 == name { printf "%.0f\n", $2 }'; }
 
+# The result "protocol" is a clean exit before the member is ready, as that of a removed one.
 require_no_crash() {
   local name
   for name in "${!init_pids[@]}"; do
-    if on "$name" journalctl --quiet -u etcd | grep -a 'Failed with result' -B 3 >&2; then fail "$name has crashed"; fi
+    if on "$name" journalctl --quiet -u etcd | grep -aP "Failed with result '(?!protocol)" -B 3 >&2; then fail "$name has crashed"; fi
   done
 }
 
@@ -57,7 +59,8 @@ boot() {
   boot_copy "$base" "$1" "$group"
   mkdir -m 750 "$1/etc/etcd" "$1/etc/systemd/system/etcd.service.d"
   printf '[Service]\nMemoryMax=%d\nSystemCallErrorNumber=\n' $memory >"$1/etc/systemd/system/etcd.service.d/trial.conf"
-  printf '%s\n' ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381 ETCD_QUOTA_BACKEND_BYTES=$((database_mb << 22)) >"$1/etc/etcd/etcd.conf"
+  printf '%s\n' ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381 ETCD_QUOTA_BACKEND_BYTES=$((database_mb << 22)) \
+    ETCD_STANDBY_LEARNERS=spare >"$1/etc/etcd/etcd.conf"
   cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb "$1/debs/etcd.deb"
   on "$1" dpkg -i /debs/etcd.deb >>"$1.log" 2>&1
   on "$1" install -m 400 -o etcd /dev/stdin "${key#file:}" <encryption.key
@@ -70,6 +73,9 @@ set_up() {
   on "$1" systemctl enable --quiet --now etcd
   [ "$(metric "$1" etcd_server_memory_heap_limit_bytes)" -le $memory ] || fail "$1 has no memory limit"
 }
+
+# join NAME INVITER
+join() { set_up "$1" join "$(as_root "$2" member invite "$1" | grep -o 'etcd1-.*')"; }
 
 start_bucket() {
   MINIO_ROOT_USER=backup MINIO_ROOT_PASSWORD=backup-secret MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off MINIO_CI_CD=on \
@@ -90,11 +96,15 @@ fill() {
   for client in "${clients[@]}"; do wait "$client"; done
 }
 
+# The client runs on the machine that this link names, with the endpoints there.
+point_client_at() { ln -sfn "$1" client; }
+
 keep_writing() {
   local i=0
   while [ ! -e stop-writing ]; do
     i=$((i + 1))
-    if as_root c --command-timeout=30s put "writer/$i" x >/dev/null 2>>failures.log; then echo "writer/$i" >>acknowledged
+    if as_root "$(readlink client)" --command-timeout=30s put "writer/$i" x >/dev/null 2>>failures.log
+    then echo "writer/$i" >>acknowledged
     else echo "writer/$i" >>failed; fi
     sleep 0.3
   done
@@ -122,6 +132,41 @@ maintain() {
   done
 }
 
+has_stopped() { [[ $(on "$1" systemctl show --value -p SubState etcd) =~ ^(dead|failed)$ ]]; }
+
+# "Fail over" of docs/deploy/sites.md. The old members then return, and must stay down.
+fail_over() {
+  local name
+  if [ -s failed ]; then cat failures.log >&2; fail "writes have failed during the maintenance"; fi
+  say "failing over"
+  for name in "${members[@]}" spare; do on "$name" systemctl stop etcd; done
+  on spare etcdutl recover --fence --yes >&2
+  on spare systemctl start etcd
+  point_client_at spare
+  for name in "${members[@]}"; do
+    on "$name" systemctl start --no-block etcd
+    await on "$name" test -e $data/member/removed
+    await has_stopped "$name"
+  done
+}
+
+# rejoin NAME INVITER
+rejoin() {
+  say "$1 joins again"
+  on "$1" systemctl stop etcd
+  on "$1" mv $data/member $data/member.old
+  join "$@"
+  await as_root "$2" endpoint health --cluster
+}
+
+# "Return to the main site" of the same guide.
+come_back() {
+  local name
+  for name in "${members[@]}"; do rejoin "$name" spare; done
+  point_client_at c
+  rejoin spare a
+}
+
 archive_replays_to() { on a etcdutl archive verify $archive --encryption-key $key -w json | grep -E "\"replayedRevision\":$1\b"; }
 
 verify() {
@@ -135,10 +180,9 @@ verify() {
     [ "$bytes" -gt $memory ] || fail "the database of $name fits its memory"
     on "$name" sh -c 'etcd check && etcdutl audit verify /var/log/etcd/*' >&2
   done
-  # On a slow machine the filling outruns the bucket, and the status reports those gaps for an hour.
-  as_root a archive status || true
+  await as_root a archive status
   await archive_replays_to "$(metric a etcd_debugging_mvcc_current_revision)"
-  echo "$(wc -l <acknowledged) writes were acknowledged and kept, $(wc -l <failed) failed, and no member crashed"
+  echo "$(wc -l <acknowledged) writes were acknowledged and kept, $(wc -l <failed) failed from the failover on, and no member crashed"
   [ -s acknowledged ] || fail "the client wrote nothing"
 }
 
@@ -160,16 +204,19 @@ touch acknowledged failed
 openssl rand -hex 32 >encryption.key
 make_bridge
 start_bucket
-for name in "${members[@]}"; do boot "$name"; done
+for name in "${members[@]}" spare; do boot "$name"; done
 set_up a init --archive-url $archive --encryption-key $key
-for name in b c; do set_up $name join "$(as_root a member invite $name | grep -o 'etcd1-.*')"; done
+for name in b c spare; do join $name a; done
 await as_root a endpoint health --cluster
 
 say "writing $database_mb MB"
 fill
+point_client_at c
 keep_writing &
 writer=$!
 maintain
+fail_over
+come_back
 touch stop-writing
 wait $writer
 verify

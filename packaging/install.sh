@@ -2,6 +2,8 @@
 # install.sh [--prefix DIR] [--remove] [--check]: puts etcd and its tools below DIR (/usr/local), or takes them away. Data and settings are never touched.
 # --check only tests the flags and whether DIR can be written.
 set -e
+# The service's user must be able to run what root installs.
+umask 022
 script=${0##*/}
 cd "$(dirname "$0")"
 
@@ -80,6 +82,8 @@ list_files | while read -r file; do
   if [ -f "$prefix/$file" ] && [ ! -L "$file" ]; then
     chown --reference="$prefix/$file" "$prefix/$file.new" 2>/dev/null || true
     chmod --reference="$prefix/$file" "$prefix/$file.new"
+  elif [ ! -L "$file" ]; then
+    chmod a+rX "$prefix/$file.new"
   fi
   mv -f "$prefix/$file.new" "$prefix/$file"
 done
@@ -112,6 +116,7 @@ if [ -n "$own_unit" ]; then
 elif command -v systemctl >/dev/null; then
   if [ "$(systemctl is-active etcd 2>/dev/null)" = active ]; then
     "$prefix/lib/etcd/check-data" || exit 0
+    "$prefix/lib/etcd/check-restart" "$prefix/bin/etcd" || exit 0
     echo "The etcd service runs on with the program that it has. Exchange it: systemctl daemon-reload && systemctl restart etcd"
   else
     "$prefix/lib/etcd/check-data" || exit 0

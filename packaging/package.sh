@@ -68,7 +68,7 @@ make_tree() {
     [ "$(architecture_of "$1/$name")" = "$arch" ] || fail "$1/$name is not for $arch, as $1/etcd is"
     install -m 0755 "$1/$name" "$stage/bin/"
   done
-  install -m 0755 "$packaging/check-data" "$stage/lib/etcd/"
+  install -m 0755 "$packaging"/check-{data,restart} "$stage/lib/etcd/"
   install -m 0644 "$packaging/etcd.service" "$stage/lib/systemd/system/"
   # This copy stays as it is, for postinst and install.sh.
   install -m 0644 "$packaging/etcd.service" "$stage/lib/etcd/"

@@ -85,6 +85,37 @@ hardened_unit() {
   halt
 }
 
+drop_ins() {
+  say "A machine on which Debian's etcd runs as root, by a drop-in"; boot drop-ins
+  install ./etcd-server.deb ./etcd-client.deb >/dev/null
+  inside sh -c 'cd /etc/systemd/system; mkdir etcd.service.d; install -d -o etcd -m 700 /var/lib/etcd/prod; chmod 750 /var/lib/etcd
+    printf "[Service]\nUser=root\nEnvironment=ETCD_DATA_DIR=/var/lib/etcd/prod\n" >etcd.service.d/override.conf
+    systemctl daemon-reload; systemctl restart etcd; etcdctl put hello world; rm -r /var/lib/etcd/default' >/dev/null
+  check 'is told' 'keeps its capabilities' install ./etcd.deb
+  check 'serves the same store' world inside etcdctl get hello
+  check 'which keeps its owner and mode' '^etcd 750' inside stat -c '%U %a' /var/lib/etcd
+  check 'passes the check' 'Found no problem' inside etcd check
+  inside rm /etc/systemd/system/etcd.service.d/00-former-rights.conf
+  inside sh -c 'echo StateDirectory= >>/etc/systemd/system/etcd.service.d/override.conf; chmod 755 /var/lib/etcd'
+  check 'and fails it without its capabilities' 'cannot access data directory' inside etcd check
+  halt
+}
+
+lost_key() {
+  say "A machine whose key is a credential, and gets lost"; boot lost-key
+  install ./etcd.deb >/dev/null
+  inside sh -c 'cd /etc/systemd/system; mkdir etcd.service.d; openssl rand -hex 32 >/root/key
+    printf "[Service]\nLoadCredential=key:/root/key\n" >etcd.service.d/own.conf; echo ETCD_ENCRYPTION_KEY=file:%d/key >>/etc/default/etcd
+    systemctl daemon-reload; systemctl restart etcd; etcdctl put hello world' >/dev/null
+  check 'passes the check' 'Found no problem' inside etcd check
+  inside rm /root/key
+  check 'an installation names the missing key' 'cannot set up the credentials' install ./etcd.deb
+  inside sh -c 'openssl rand -hex 32 >/root/key'
+  check 'or the wrong one' 'wrong encryption key' install ./etcd.deb
+  check 'and leaves the member running' world inside etcdctl get hello
+  halt
+}
+
 refusals() {
   say "Machines on which it must not start"; boot refusals
   install ./etcd.deb >/dev/null; inside etcdctl put old store >/dev/null
@@ -150,6 +181,6 @@ tarball_and_back() {
 }
 
 make_base
-for part in ${PARTS:-clean_machine takeover edited_unit hardened_unit refusals tarball tarball_and_back}; do $part; done
+for part in ${PARTS:-clean_machine takeover edited_unit hardened_unit drop_ins lost_key refusals tarball tarball_and_back}; do $part; done
 say "$passed right, $failed wrong"
 [ $failed -eq 0 ]

@@ -65,7 +65,7 @@ if [ -e %{unit}.rpmnew ] && [ ! -e %{own_unit} ]; then
 fi
 if [ -e %{unit}.rpmnew ] && [ "$(cat %{unit})" = "$(cat %{own_unit})" ]; then mv %{unit}.rpmnew %{unit}; fi
 may_start=1
-if rmdir %{first_installation} 2>/dev/null && ! /usr/lib/etcd/check-data --fix >&2; then
+if rmdir %{first_installation} 2>/dev/null && ! /usr/lib/etcd/check-data --take-over >&2; then
   may_start=
   systemctl --no-reload disable etcd.service 2>/dev/null
 fi
@@ -74,7 +74,7 @@ systemctl daemon-reload
 if [ -z "$may_start" ]; then
   if systemctl --quiet is-active etcd.service; then echo "The old program keeps running until: systemctl restart etcd" >&2; fi
 # A member is ready when most of its cluster is up. That may take hours, in which systemd waits and dnf must not.
-elif ! timeout 30 systemctl try-restart etcd.service 2>/dev/null; then
+elif /usr/lib/etcd/check-restart /usr/bin/etcd >&2 && ! timeout 30 systemctl try-restart etcd.service 2>/dev/null; then
   echo "etcd is installed, but does not serve yet; see: systemctl status etcd" >&2
 fi
 exit 0

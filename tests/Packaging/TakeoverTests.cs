@@ -66,6 +66,26 @@ public sealed class TakeoverTests(Packages packages)
         {install}; stat -c '%n %a %U:%G' "$@" | diff before -
         """);
 
+    [Theory]
+    [InlineData("Environment=A=1 \"ETCD_DATA_DIR=/var/lib/etcd/prod\"")]
+    [InlineData("EnvironmentFile=-/etc/mine")]
+    public void Deb_WithDropIns_StartsOnTheirDataWithTheirRights(string line) => Run($"""
+        cd /etc/systemd/system; mkdir -p etcd.service.d /var/lib/etcd/prod/member/wal/0; echo ETCD_DATA_DIR=/var/lib/etcd/prod >/etc/mine
+        printf '%s\n' '[Service]' User=root '{line}' >etcd.service.d/override.conf
+        deb | grep 'etcd start'
+        for kept in StateDirectory= Group= CapabilityBoundingSet=~; do grep -x $kept etcd.service.d/00-*; done
+        """);
+
+    [Fact]
+    public void Tarball_BesideTheUnitOfDebian_FindsItsData() => Run("""
+        printf 'Environment=%s\n' DAEMON_ARGS= ETCD_DATA_DIR=/var/lib/etcd/default >/lib/systemd/system/etcd.service
+        mkdir -p /var/lib/etcd/default/member/wal/0; tarball; /usr/local/lib/etcd/check-data
+        """);
+
+    [Fact]
+    public void Tarball_UnderAStrictUmask_InstallsWhatTheServiceCanRun() =>
+        Run("umask 077; tarball --prefix /opt/new; runuser -u etcd -- test -x /opt/new/bin/etcd");
+
     [Fact]
     public void Rpm_OverAPackageWithOtherSettings_KeepsItsUnitAndItsFiles() => Run("""
         mkdir -p tree/etc/etcd tree/usr/lib/systemd/system; rm -r /etc/etcd

@@ -10,6 +10,11 @@
 
 - ansible.builtin.import_tasks: pending.yml
 
+- name: Check that the member would start again
+  ansible.builtin.command: etcd check
+  changed_when: false
+  when: etcd_pending.stdout == 'restart'
+
 - name: Restart the member, unless the package has done so
   ansible.builtin.systemd:
     name: etcd

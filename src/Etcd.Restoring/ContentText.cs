@@ -24,7 +24,7 @@ internal static class ContentText
             : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the passwords and roles of that moment";
         yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";
         yield return "  leases    "
-            + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; their time to live begins again at the start");
+            + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; each has at least the time that it had left");
         if (data.V2.HasKeys)
             yield return "  v2 keys   kept";
         if (content.Version is { } version)

@@ -84,6 +84,12 @@ internal static class RestoreCommand
             output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
         if (member.ManagesCertificates && report.Setup is null && !flags.IsChanged(RestoreFlags.Point))
             output.WriteLine(ContentText.UnknownClients);
+        foreach (string name in report.Data.Content.Members.Where(static old => old is { IsLearner: true, IsStarted: true })
+            .Select(static old => old.Name).Except(cluster.PeerUrlsByName.Keys))
+        {
+            string add = member.ManagesCertificates ? $"invite {ShellWord.Quote(name)}" : "add --learner";
+            output.WriteLine($"  learner   {name} is left out. Stop it, move its data away, and add it again with `etcdctl member {add}`");
+        }
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(line);
         if (MemberChoice.FindWarning(member, given, report.Data.Content.Members, cluster) is { } warning)

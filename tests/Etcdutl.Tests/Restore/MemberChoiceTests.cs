@@ -18,6 +18,7 @@ public sealed class MemberChoiceTests
     [InlineData("a", A, false, null, All)] // The first node of kubeadm.
     [InlineData("b", $"{A},{B}", true, null, All)]
     [InlineData("c", $"{A},3e23e8b25a594d01=http://b:1,{C}", true, null, All)] // It joined before b had started.
+    [InlineData("a", $"{A},learner=http://learner:1", true, null, All)] // It joined a standby after a failover.
     [InlineData("b", null, true, null, All)] // Discovery.
     [InlineData("x", $"{A},{X}", false, null, $"{A},{X}")]
     [InlineData("x", null, false, null, X)]

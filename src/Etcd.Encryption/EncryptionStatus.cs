@@ -24,4 +24,7 @@ public sealed record EncryptionProblem(string Message, string Fix)
     public string? Cause { get; init; }
 
     public bool PreventsStart => Cause is not null;
+
+    /// <summary>It ends by itself when the database has the current key, so the member counts as rewriting.</summary>
+    public bool EndsWithRewrite { get; init; }
 }

@@ -14,8 +14,8 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend, P
         try
         {
             keys.Check(keys.Current!.Envelope, "this member's data", stopping);
-            if (backend.Key is { } former && former != keys.Current)
-                keys.Check(former.Envelope, options.DatabasePath, stopping);
+            if (backend.Key is { } former && former != keys.Current && FindProblemOfFormer(former, stopping) is { } problem)
+                return problem;
             peers.Judge(stopping);
             return keys.IsUpToDate(keys.Current!)
                 ? null
@@ -27,7 +27,25 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend, P
             string fix = failure.Error == KeyError.Unavailable ? failure.Fix
                 : $"do not restart the member. Put the key back ({failure.Fix}). If it is lost for good, put a new key in its place and run "
                     + "`etcdctl encryption rotate`; earlier backups then need the recovery key";
-            return new($"this member serves, and could not start again: {failure.Message}", fix) { Cause = failure.Message };
+            return Describe(failure, fix);
+        }
+    }
+
+    private static EncryptionProblem Describe(KeyException failure, string fix) =>
+        new($"this member serves, and could not start again: {failure.Message}", fix) { Cause = failure.Message };
+
+    /// <summary>During the rotation that replaces a lost key, the database still needs that key.</summary>
+    private EncryptionProblem? FindProblemOfFormer(DataKey former, CancellationToken stopping)
+    {
+        try
+        {
+            options.Keys.Check(former.Envelope, options.DatabasePath, stopping);
+            return null;
+        }
+        catch (KeyException failure) when (failure.Error != KeyError.Unavailable)
+        {
+            const string Fix = "do not restart the member before `etcdctl encryption status --wait` says that it is done";
+            return Describe(failure, Fix) with { EndsWithRewrite = true };
         }
     }
 }

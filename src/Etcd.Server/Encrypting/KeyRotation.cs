@@ -179,7 +179,9 @@ internal sealed class KeyRotation : IDisposable
         DataKey key = _keys.Current!;
         (bool wasDone, List<OutdatedFile> before) = (_status.IsDone, _files.Outdated);
         _files.Advance(key, _stopping);
-        if (_keyProblem is null)
+        if (_keyProblem is { EndsWithRewrite: true } && _backend.Key == key)
+            _keyProblem = null;
+        if (_keyProblem is not { EndsWithRewrite: false })
             Report(_status.Problem, _files.Problem);
         _status = Describe();
         Volatile.Write(ref _lookedAt, _clock.GetTimestamp());
@@ -199,5 +201,5 @@ internal sealed class KeyRotation : IDisposable
         _keys.Current!.Envelope, _keys.Location!,
         [.. _files.Outdated.Where(static file => file.IsPlain).Select(static file => file.Path)],
         [.. _files.Outdated.Where(static file => !file.IsPlain).Select(static file => file.Path)],
-        ArchiveHasPlainData: false, _keyProblem ?? _files.Problem);
+        ArchiveHasPlainData: false, _keyProblem is { EndsWithRewrite: false } lasting ? lasting : _files.Problem);
 }

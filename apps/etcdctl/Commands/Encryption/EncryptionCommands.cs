@@ -64,7 +64,9 @@ internal static class EncryptionCommands
         MemberEncryption[] members = await cluster.AskAllAsync();
         if (Array.Find(members, static member => member.Status is not { Location.Length: > 0 }) is { } unfit)
         {
-            string fix = unfit.Endpoint.Length == 0 ? $"; start it, or if it cannot start: etcdctl member remove {unfit.Id:x}" : "";
+            string fix = unfit.State == EncryptionState.Unreachable
+                ? $"; if it is down, start it. If it cannot start, as when its key is lost, run: etcdctl member remove {unfit.Id:x}"
+                : "";
             throw new ExitException(ExitCode.Error, $"no key was rotated: {unfit.Summary}{fix}");
         }
         for (int i = 0; i < members.Length; i++)

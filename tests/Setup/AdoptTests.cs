@@ -70,7 +70,9 @@ public sealed class AdoptTests
             EnvironmentFile={site.PathOf("m1.conf")}
             EnvironmentFile={site.PathOf("later.conf")}
             """, TestContext.Current.CancellationToken);
-        await site.RunAsync("touch later.conf && etcd adopt --unit ./m1.service --undo --yes && cat m1.conf", "# ETCD_MANAGED_DIR");
+        await site.RunAsync("echo ETCD_CERT_FILE=gone.pem >later.conf");
+        await site.FailAsync("etcd adopt --unit ./m1.service --undo --yes", "repeat this command: ETCD_CERT_FILE=/");
+        await site.RunAsync(": >later.conf && etcd adopt --unit ./m1.service --undo --yes && cat m1.conf", "# ETCD_MANAGED_DIR");
         await site.RestartAsync("m1", Start("m1", go));
         await site.RunAsync($"{OldClient} put k back");
     }

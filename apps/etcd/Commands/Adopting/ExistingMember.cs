@@ -123,6 +123,10 @@ internal sealed class ExistingMember
         return Restart;
     }
 
+    /// <summary>Writes a setting as a variable if the member has it as one, because Go's etcd exits if it gets the flag too.</summary>
+    public string Spell(string flag, string value) =>
+        FlagTable.Find(flag)!.Variable is var name && _launch.Variables.ContainsKey(name) ? $"{name}={value}" : $"--{flag}={value}";
+
     /// <summary>Whether the member gets this flag as an argument, which only the operator can remove.</summary>
     public bool IsOnCommandLine(string flag) =>
         Options.ConfigFile.Length == 0 && _launch.Arguments.Any(word => word.Contains($"-{flag}", StringComparison.Ordinal));

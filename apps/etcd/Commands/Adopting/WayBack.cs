@@ -67,9 +67,11 @@ internal static class WayBack
         (TransportSecurity client, TransportSecurity peer) = (member.Options.ClientTls, member.Options.PeerTls);
         throw new BootException(
             $"the member cannot go back to {Named("cert-file")}: {problem}",
-            $"give it the managed files, and repeat this command: {FlagsOf(client, "")} {FlagsOf(peer, "peer-")}");
+            $"give it the managed files, and repeat this command: "
+                + $"{SettingsOf(member, client, "")} {SettingsOf(member, peer, "peer-")}");
     }
 
-    private static string FlagsOf(TransportSecurity side, string prefix) =>
-        $"--{prefix}cert-file={side.CertFile} --{prefix}key-file={side.KeyFile} --{prefix}trusted-ca-file={side.TrustedCaFile}";
+    private static string SettingsOf(ExistingMember member, TransportSecurity side, string prefix) => string.Join(
+        ' ', member.Spell($"{prefix}cert-file", side.CertFile), member.Spell($"{prefix}key-file", side.KeyFile),
+        member.Spell($"{prefix}trusted-ca-file", side.TrustedCaFile));
 }

@@ -66,6 +66,17 @@ public sealed class SystemTests
     }
 
     [Fact]
+    public async Task LimitedAddressSpace_HasRoomForASmallDatabase()
+    {
+        using var site = new Machines();
+        await site.RunAsync("etcd init --name a --address $NET.1 --dir a");
+
+        await site.StartAsync("a", $"prlimit --as={16L << 30} etcd --config-file a/etcd.yaml");
+
+        await site.RunAsync($"{As("a", "put k v")} && {As("a", "defrag")}", "Finished");
+    }
+
+    [Fact]
     public async Task WithoutEd25519_CheckNamesTheWayOn()
     {
         using var site = new Machines();

@@ -65,11 +65,24 @@ internal sealed class DatabaseFile : IDisposable
     /// <param name="atLeastBytes">What must fit; the map is larger, so that the file may grow.</param>
     public MappedFile Map(long atLeastBytes)
     {
-        long size = Math.Max(Math.Max(atLeastBytes, _options.InitialMapBytes), SmallestMapBytes);
+        FailPoint.FailDisk("mapError");
+        try
+        {
+            return MapRounded(Math.Max(atLeastBytes, _options.InitialMapBytes));
+        }
+        catch (IOException) when (atLeastBytes < _options.InitialMapBytes)
+        {
+            // The larger map only saves later ones, and a limit on the address space may have no room for it.
+            return MapRounded(atLeastBytes);
+        }
+    }
+
+    private MappedFile MapRounded(long bytes)
+    {
+        long size = Math.Max(bytes, SmallestMapBytes);
         long rounded = size <= LargestMapStepBytes
             ? (long)BitOperations.RoundUpToPowerOf2((ulong)size)
             : (size + LargestMapStepBytes - 1) / LargestMapStepBytes * LargestMapStepBytes;
-        FailPoint.FailDisk("mapError");
         return new MappedFile(_file.Map(rounded));
     }
 

@@ -18,10 +18,11 @@ public sealed class VaultTests : SourceTests
         AssertFails(KeyError.Invalid, "VAULT_CACERT", () => Create(Key));
         using var cas = new TempDirectory();
         string bundle = new string('\n', 200_000) + await File.ReadAllTextAsync(vault.Authority); // As large as a machine's.
-        await File.WriteAllTextAsync(cas.Combine("bundle"), bundle);
+        Directory.CreateDirectory(cas.Combine("below"));
+        await File.WriteAllTextAsync(cas.Combine("below/bundle"), bundle);
         Variables["VAULT_CAPATH"] = cas.Path;
         AssertFails(KeyError.Invalid, "needs a token", () => Create(Key));
-        Variables["VAULT_CACERT"] = cas.Combine("bundle");
+        Variables["VAULT_CACERT"] = cas.Combine("below/bundle");
         AssertFails(KeyError.Invalid, "needs a token", () => Create(Key));
         Variables["VAULT_TOKEN"] = RealVault.RootToken;
         AssertFails(KeyError.Invalid, "vault secrets enable", () => Create(Key));

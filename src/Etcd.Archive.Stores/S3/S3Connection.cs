@@ -77,7 +77,10 @@ internal sealed class S3Connection : IDisposable
         {
             AwsProfile profile = Select();
             Endpoint = FindEndpoint();
-            Region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
+            // The client that the SDK makes for a role reads only the first of these.
+            if (Variable("AWS_REGION") is null && Variable("AWS_DEFAULT_REGION") is { } fallback)
+                Environment.SetEnvironmentVariable("AWS_REGION", fallback);
+            Region = Variable("AWS_REGION")
                 ?? FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: false)?.SystemName ?? DefaultRegion;
             return new AmazonS3Client(_credentials, Configure(RegionEndpoint.GetBySystemName(Region), profile));
         }

@@ -168,7 +168,9 @@ internal sealed class VaultClient
         string name = Variable("VAULT_CACERT").Length > 0 ? "VAULT_CACERT" : "VAULT_CAPATH";
         try
         {
-            return Variable(name) is { Length: > 0 } path ? ServerCertificateCheck.By(OutgoingHttp.ReadCas(path)) : null;
+            return Variable(name) is { Length: > 0 } path
+                ? ServerCertificateCheck.By(OutgoingHttp.ReadCas(path, SearchOption.AllDirectories))
+                : null;
         }
         catch (AuthenticationException failure)
         {

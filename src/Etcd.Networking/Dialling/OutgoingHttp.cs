@@ -28,11 +28,11 @@ public static class OutgoingHttp
 
     /// <summary>Reads the certificates to trust from a PEM file, or from the files of a folder.</summary>
     /// <exception cref="AuthenticationException">The path cannot be read, or has no certificate.</exception>
-    public static CertificatePool ReadCas(string path)
+    public static CertificatePool ReadCas(string path, SearchOption depth = SearchOption.TopDirectoryOnly)
     {
         try
         {
-            string[] files = Directory.Exists(path) ? Directory.GetFiles(path) : [path];
+            string[] files = Directory.Exists(path) ? Directory.GetFiles(path, "*", depth) : [path];
             var pool = CertificatePool.FromPem(files.Select(static file => TextFile.DecodePem(File.ReadAllBytes(file))));
             return pool.IsEmpty ? throw new AuthenticationException($"{path} has no certificate in PEM format") : pool;
         }

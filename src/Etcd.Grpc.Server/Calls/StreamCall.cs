@@ -40,6 +40,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private bool _hasBegun;
     // Position in the answer at which the message that was begun last must end.
     private long _messageEnd;
+    // Written since the last flush. All threads share the metrics, so a burst of messages updates them once.
+    private (int Messages, long Bytes) _uncounted;
 
     public StreamCall(GrpcApplication application, Http2Stream stream, ClientConnection connection)
     {
@@ -142,14 +144,14 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         FramePrefix.Write(_stream, messageBytes);
         _messageEnd = _stream.WrittenBytes + messageBytes;
         ResponseBytes += messageBytes;
-        Metrics!.Sent.Increment();
-        _application.Metrics.SentBytes.Add(messageBytes);
+        _uncounted = (_uncounted.Messages + 1, _uncounted.Bytes + messageBytes);
         return _stream;
     }
 
     public override ValueTask FlushAsync()
     {
         BeginAnswer();
+        CountSent();
         return _stream.FlushAsync(_route!.Timeout < s_longestTimer && _stream.WrittenBytes < _messageEnd ? LateEnd() : _stream.Cancellation);
     }
 
@@ -186,6 +188,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         }
         if (_stream.IsReset && !status.IsOk)
             status = CallStatus.Canceled; // Nobody reads it, but the metrics count it.
+        CountSent();
         _application.Recorder.Record(this, status);
         _reader?.Release();
         _lateEnd?.Dispose();
@@ -280,6 +283,15 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         else if (_isCounted)
             Connection.EndCall(OwnBytes);
         _isCounted = false;
+    }
+
+    private void CountSent()
+    {
+        if (_uncounted.Messages == 0)
+            return;
+        Metrics!.Sent.Add(_uncounted.Messages);
+        _application.Metrics.SentBytes.Add(_uncounted.Bytes);
+        _uncounted = default;
     }
 
     private void CountMessage()

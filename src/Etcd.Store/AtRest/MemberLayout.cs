@@ -46,6 +46,7 @@ public static class MemberLayout
         new(Place.Data, Fixtures, Content.None, Deleter.Nobody),
         new(Place.Data, Proxy, Content.None, Deleter.Nobody),
         new(Place.Data, BitnamiMemberId, Content.None, Deleter.Nobody),
+        new(Place.Data, "unused.*", Content.None, Deleter.Operator),
         new(Place.Data, RestoreDraft, Content.Files, Deleter.Operator),
         new(Place.Data, MemberBeforeRestorePrefix + "*", Content.Files, Deleter.Operator),
         new(Place.Data, LostPrefix + "*", Content.Files, Deleter.Operator),

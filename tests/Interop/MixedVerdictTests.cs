@@ -103,6 +103,24 @@ public sealed class MixedVerdictTests
         Assert.All(cluster.Members, each => Assert.Equal("x", each.Ctl.As("root:secret").Run("get", "b", "--print-value-only").Trim()));
     }
 
+    /// <summary>Only the Go member that takes this transaction rejects it as we do. Hashes at the common revision agree.</summary>
+    [Fact]
+    public async Task Split_ByARequestToAGoMember_IsReportedWhileTheClusterIsIdle()
+    {
+        using ProcessCluster cluster = StartMixed();
+        await PostAsync(
+            cluster.Members[1], "kv/txn", """{"success":[{"request_range":{"key":"YQ==","revision":9}},{"request_put":{"key":"Yg=="}}]}""");
+        ulong id = (ulong)cluster.Members[0].Ctl.Json("get", "b")["header"]!["member_id"]!;
+
+        foreach (string[] command in (string[][])[["doctor"], ["member", "ok-to-stop", $"{id:x}"]])
+        {
+            // A cluster that has just started is not idle until its leader has set the version.
+            IEnumerable<ToolResult> looks = Enumerable.Range(0, 10).Select(_ => RealTool.Run(
+                OurProgram.Path("etcdctl"), [$"--endpoints={cluster.Members[0].Endpoint}", "--command-timeout=1m", .. command]));
+            Assert.Contains(looks, static said => said.Output.Contains("the members have different data", StringComparison.Ordinal));
+        }
+    }
+
     [Fact]
     public void Learners_WithAHigherLimitOnOurMember_AreTheSameEverywhere()
     {

@@ -10,7 +10,7 @@ public static class AuditHealth
         bool isStrict = log.Mode == AuditMode.BlockingStrict;
         Add("audit-log", isStrict ? HealthRisk.Service : HealthRisk.Security, HealthLevel.Error, static status => status.Problem,
             isStrict ? "cannot write its audit log, and rejects requests that need a line" : "cannot write its audit log",
-            "free space or repair the disk; the member tries again every second");
+            "free space, repair the disk, or let the server's user write there; the member tries again every second");
         Add("audit-lost-lines", HealthRisk.Security, HealthLevel.Warning,
             static status => status.HasLostRecently ? $"up to {status.LostLines} lines since its start" : null,
             "has lost audit lines in the last hour",

@@ -63,7 +63,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         facts = await CompareAsync(facts, cancellationToken);
         bool watchesDisk = facts.Answering.Any(DiskCheck.IsSuspect);
-        if (!watchesDisk && !Diagnosis.Of(facts, []).Findings.Any(static finding => finding.MayPass))
+        // The list of alarms has added an entry since the first look, so no member counts as idle yet.
+        if (!watchesDisk && !Revisions.SeemToDiffer(facts.Answering) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;
         await Task.Delay(watchesDisk ? s_diskWatch : s_secondLook, clock, cancellationToken);
         return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))) };
@@ -166,9 +167,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private async Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken)
     {
         MemberFacts now = await ReadAsync(before with { Metrics = MetricSamples.None }, cancellationToken);
-        bool isIdle = now is { Revision: > 0, HasNoData: false } && now.AppliedIndex == now.CommittedIndex
-            && (now.AppliedIndex, now.Revision) == (before.AppliedIndex, before.Revision);
-        return now with { IsIdle = isIdle };
+        return now with { IsIdle = Revisions.IsIdle(before, now) };
     }
 
     private async Task<MemberFacts> ReadAsync(MemberFacts member, CancellationToken cancellationToken)

@@ -50,12 +50,18 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
             var verdict = StopVerdict.Of(facts with { Alarms = alarms is null ? [] : [.. alarms.Alarms] }, stopping, index);
             if (alarms is null)
                 return verdict.IsOk ? new StopVerdict(false, $"the cluster did not confirm that it has a quorum: {failure}") : verdict;
+            if (verdict.IsOk && alarms.Alarms.All(static alarm => alarm.Alarm != AlarmType.Corrupt) && await HaveDifferentDataAsync(facts))
+                return new StopVerdict(false, "the members have different data, and one that stops may not start again; run doctor");
             if (!verdict.MayChange || clock.GetElapsedTime(started) >= s_timeToCatchUp)
                 return verdict;
             await Task.Delay(s_pause, clock, cancellationToken);
             facts = await findMembers();
         }
     }
+
+    private async Task<bool> HaveDifferentDataAsync(ClusterFacts first) =>
+        Revisions.SeemToDiffer(first.Answering)
+        && Revisions.SeemToDiffer((await findMembers()).Answering.Where(now => first.Answering.Any(each => Revisions.IsIdle(each, now))));
 
     private async Task<(AlarmResponse? Alarms, string? Failure)> ListAlarmsAsync(CancellationToken cancellationToken)
     {

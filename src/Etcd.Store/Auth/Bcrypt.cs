@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Store.Auth;
 
@@ -26,6 +27,14 @@ public static class Bcrypt
     private const int EncodedSaltBytes = 22;
     private const int HashOffset = TextBytes - 31;
     private const string Alphabet = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+    private static readonly EtcdError s_notUtf8 = new(StatusCode.InvalidArgument, "etcdserver: a password must be valid UTF-8");
+
+    /// <summary>Why a password must not be set, because other passwords would match its hash; null if it may be. Decoding turns every byte
+    /// that is not UTF-8 into the same character.</summary>
+    public static EtcdError? Validate(string password) =>
+        password.Contains('\uFFFD', StringComparison.Ordinal) ? s_notUtf8
+        : Encoding.UTF8.GetByteCount(password) > MaxPasswordBytes ? EtcdError.PasswordTooLong : null;
 
     /// <summary>Hashes a password: <c>$2a$cc$</c>, salt, hash; 60 ASCII bytes.</summary>
     /// <param name="cost"><see cref="MinCost"/> to <see cref="MaxCost"/>; each step doubles the work.</param>

@@ -217,14 +217,15 @@ public sealed class Member : IMember, IAsyncDisposable
         // What clients and other members ask for beside reads and writes.
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _choice.Calls,
             _retirement, options, observer, capabilities, clock);
-        _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
+        _downgrades = new DowngradeCalls(cluster, capabilities, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
             ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
-        var v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
+        var v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
-        _logins = _lifetime.Own(new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth")));
+        _logins = _lifetime.Own(
+            new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
 
         // What happens by the clock.

@@ -122,6 +122,58 @@ public sealed class MixedVerdictTests
     }
 
     [Fact]
+    public async Task BesideGo35_TokensHoldEverywhere_AndChangesOfRolesSplitNothing()
+    {
+        const string Nested = """{"success":[{"request_txn":{"success":[{"request_put":{"key":"Yg=="}}]}}]}""";
+        using var cluster = new ProcessCluster([EtcdProgram.Ours, RealTool.RequireEtcd35("etcd")], "--bcrypt-cost=4");
+        (EtcdProcess ours, EtcdProcess go) = (cluster.Members[0], cluster.Members[1]);
+        ours.Ctl.Run("role", "add", "large");
+        for (int end = 0; end < 13; end++)
+            ours.Ctl.Run("role", "grant-permission", "large", "readwrite", "a", $"b{end}");
+        string narrowing = ours.Ctl.Try("role", "grant-permission", "large", "read", "a", "b0").Error;
+        Assert.Contains("revoke that", narrowing, StringComparison.Ordinal);
+        Assert.False(await IsAcceptedAsync(ours, "maintenance/downgrade", """{"action":"ENABLE","version":"3.4"}"""));
+        foreach (string command in (string[])["user add root:secret", "user grant-role root root", "auth enable"])
+            ours.Ctl.Run(command.Split(' '));
+        while (!ours.Log.Contains("capabilities of all members", StringComparison.Ordinal))
+            await Task.Delay(50, TestContext.Current.CancellationToken);
+
+        string token = "";
+        foreach ((EtcdProcess issuer, EtcdProcess other) in new[] { (ours, go), (go, ours) })
+        {
+            token = (string)(await PostAsync(issuer, "auth/authenticate", """{"name":"root","password":"secret"}"""))!["token"]!;
+            other.Ctl.As("root:secret").Run("get", "b"); // Waits until that member has applied the login.
+            Assert.NotNull(await PostAsync(other, "kv/txn", Nested, token));
+        }
+        await Task.WhenAll(Enumerable.Range(0, 20).SelectMany(round => new[]
+        {
+            PostAsync(ours, "auth/role/add", $$"""{"name":"r{{round}}"}""", token), PostAsync(ours, "kv/txn", Nested, token),
+        }));
+
+        Assert.Single(cluster.Members.DistinctBy(static each => (long)each.Ctl.As("root:secret").Json("get", "b")["header"]!["revision"]!));
+    }
+
+    [Fact]
+    public void SecondLearner_LeavesTheWayBackOpen()
+    {
+        using var cluster = new ProcessCluster([EtcdProgram.Debian()], "--strict-reconfig-check=false");
+        EtcdProcess member = cluster.Members[0];
+        member.Stop();
+        member.Wrapper = ["env", "ETCD_MAX_LEARNERS=2"];
+        member.Launch(EtcdProgram.Ours);
+        member.WaitUntilServing();
+        foreach (string name in (string[])["first", "second"])
+            member.Ctl.Run("member", "add", name, "--learner", $"--peer-urls=http://127.0.0.1:{Ports.Next()}");
+        member.Ctl.Run("put", "k", "v");
+        member.Stop();
+
+        member.Launch(EtcdProgram.Debian());
+        member.WaitUntilServing();
+
+        Assert.Equal(3, member.Ctl.Json("member", "list")["members"]!.AsArray().Count);
+    }
+
+    [Fact]
     public void Learners_WithAHigherLimitOnOurMember_AreTheSameEverywhere()
     {
         using ProcessCluster cluster = StartMixed();

@@ -88,7 +88,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     private ValueTask<GrpcStatus> CheckAndProposeAsync(ServerCall call, RequestKind kind)
     {
         AuthRequests.Check(kind, call.Message.Span);
-        if (DisputedRequests.Check(kind, call.Message.Span) is { } disputed)
+        if (_disputed.Check(kind, call.Message.Span) is { } disputed)
             return new ValueTask<GrpcStatus>(disputed);
         bool adds = kind is RequestKind.AuthUserGrantRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleGrantPermission;
         return adds && space.CheckMemory() is { } full ? new ValueTask<GrpcStatus>(full) : ProposeAsync(call, kind);
@@ -148,6 +148,6 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         // Etcd 3.4 hashes an empty password itself, and later releases need its hash.
         if (ClusterKnowsHashes || password.Length == 0)
             return ("", await member.HashPasswordAsync(password, cancellationToken));
-        return DisputedRequests.CheckPassword(password) is { } disputed ? throw new EtcdException(disputed) : (password, "");
+        return Bcrypt.Validate(password) is { } invalid ? throw new EtcdException(invalid) : (password, "");
     }
 }

@@ -1,5 +1,5 @@
 using System.Buffers.Text;
-using System.Text;
+using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -17,20 +17,39 @@ internal sealed class DisputedRequests(IMember member)
         StatusCode.FailedPrecondition,
         "etcdserver: a member that runs etcd 3.4 ignores hashedPassword and would set an empty password; send the password itself");
 
+    /// <summary>Go sorts up to this many items in a stable way.</summary>
+    private const int MaxStablySorted = 12;
+
+    private static readonly EtcdError s_ambiguousGrant = new(
+        StatusCode.FailedPrecondition,
+        "etcdserver: Go's members may add this permission instead of changing the role's present one; revoke that, then grant it");
+
     /// <summary>Etcd 3.4.23 accepts any range, and crashes without a permission. All releases crash at an overlong name.</summary>
-    public static EtcdError? Check(RequestKind kind, ReadOnlySpan<byte> request) => kind switch
+    public EtcdError? Check(RequestKind kind, ReadOnlySpan<byte> request) => kind switch
     {
-        RequestKind.AuthRoleGrantPermission => AuthStore.Validate(AuthRoleGrantPermissionRequest.Parser.ParseFrom(request).Perm),
+        RequestKind.AuthRoleGrantPermission => CheckGrant(AuthRoleGrantPermissionRequest.Parser.ParseFrom(request)),
         RequestKind.AuthRoleAdd => AuthStore.ValidateName(AuthRoleAddRequest.Parser.ParseFrom(request).Name),
         _ => null,
     };
-
-    /// <summary>Checks a password that enters the log in clear text. Some builds of 3.4 shorten a long one, and others reject it.</summary>
-    public static EtcdError? CheckPassword(string password) =>
-        Encoding.UTF8.GetByteCount(password) > Bcrypt.MaxPasswordBytes ? EtcdError.PasswordTooLong : null;
 
     /// <summary>Checks a hash that the client has made, or the lack of one. Unlike .NET, Go allows no spaces or tabs in base64.</summary>
     public EtcdError? CheckHash(string hash) =>
         !Base64.IsValid(hash) || hash.AsSpan().ContainsAny(' ', '\t') ? EtcdError.PasswordForNoPasswordUser
         : member.MayHaveGoBefore(ClusterVersion.V35) ? s_hashBesideV34 : null;
+
+    /// <summary>A grant changes a permission only if that is the first with its key. In a large role, Go's members may have them in
+    /// another order, so some members would keep a right that others lose.</summary>
+    private EtcdError? CheckGrant(AuthRoleGrantPermissionRequest request)
+    {
+        if (AuthStore.Validate(request.Perm) is { } malformed)
+            return malformed;
+        if (member.Auth.Current.Roles.GetValueOrDefault(request.Name) is not { KeyPermission: { Count: > MaxStablySorted } present })
+            return null;
+        Permission[] alike = [.. present.Where(each => each.Key == request.Perm.Key)];
+        bool takesRight = request.Perm.PermType != Permission.Types.Type.Readwrite
+            && alike.Any(each => each.RangeEnd == request.Perm.RangeEnd && each.PermType != request.Perm.PermType);
+        bool mayHaveGo = member.MayHaveGoBefore(ClusterVersion.V37)
+            || member.Cluster.Current.Members.Any(other => member.ConditionOf(other.Id).IsOurs == false);
+        return alike.Length > 1 && takesRight && mayHaveGo ? s_ambiguousGrant : null;
+    }
 }

@@ -19,6 +19,10 @@ internal sealed class DisputedTxn
     /// <summary>Whether a range names a revision. Before 3.7, the other members skip ranges, and write even if one would fail.</summary>
     public bool ReadsAtRevision => OperationsOf(_txn).Any(static operation => operation.RequestRange is { Revision: not 0 });
 
+    /// <summary>Whether it has nothing but nested transactions. Older releases check no rights in those, and so apply it even if a
+    /// change of users or roles has overtaken it.</summary>
+    public bool IsOnlyNested => _txn.Compare.Count == 0 && OperationsOf(_txn).All(static operation => operation.RequestTxn is not null);
+
     /// <param name="request">A valid TxnRequest.</param>
     /// <returns>Null if all releases agree about it.</returns>
     public static DisputedTxn? Find(ReadOnlySpan<byte> request)
@@ -28,6 +32,18 @@ internal sealed class DisputedTxn
         // The validation has limited the depth, and allows more than the parser does by default.
         using var input = CodedInputStream.CreateWithLimits(new MemoryStream(request.ToArray()), int.MaxValue, int.MaxValue);
         return new(TxnRequest.Parser.ParseFrom(input));
+    }
+
+    /// <summary>Adds a comparison of an empty range, which always holds and makes every release check the caller.</summary>
+    public void AddCheckOfCaller(Func<ByteString, bool> mayRead)
+    {
+        static IEnumerable<ByteString> KeysOf(TxnRequest txn) => OperationsOf(txn).SelectMany(static one => one.RequestTxn is { } nested
+            ? KeysOf(nested)
+            : [one.RequestPut?.Key ?? one.RequestRange?.Key ?? one.RequestDeleteRange.Key]);
+
+        // As the end of a range, a zero byte would mean all keys.
+        if (KeysOf(_txn).FirstOrDefault(each => each.Span is not [0] && mayRead(each)) is { } key)
+            _txn.Compare.Add(new Compare { Key = key, RangeEnd = key, Version = 0 });
     }
 
     /// <summary>Encodes a transaction without writes that takes the same branches and fails for the same revisions.</summary>
@@ -57,10 +73,10 @@ internal sealed class DisputedTxn
             if (CompareFields.Parse(encoded) is var compare && IsReversed(compare.Key, compare.RangeEnd))
                 return true;
         }
-        return IsSuspect(txn.Success) || IsSuspect(txn.Failure);
+        return IsSuspect(txn.Success, txn.CompareCount > 0) || IsSuspect(txn.Failure, txn.CompareCount > 0);
     }
 
-    private static bool IsSuspect(RepeatedField branch)
+    private static bool IsSuspect(RepeatedField branch, bool hasCompare)
     {
         foreach (ReadOnlySpan<byte> encoded in branch)
         {
@@ -71,7 +87,7 @@ internal sealed class DisputedTxn
                     && (range.Revision != 0 || IsReversed(range.Key, range.RangeEnd)),
                 RequestOpKind.DeleteRange => DeleteRangeRequestFields.Parse(operation.Request) is var delete
                     && (delete.RangeEnd is [0] || IsReversed(delete.Key, delete.RangeEnd)),
-                RequestOpKind.Txn => IsSuspect(operation.Request),
+                RequestOpKind.Txn => !hasCompare || IsSuspect(operation.Request),
                 _ => false,
             };
             if (isSuspect)

@@ -25,6 +25,12 @@ internal sealed class EntryEffects(
             roster.Follow(cluster.Current);
         if (effects.HasFlag(ApplyEffects.ClusterVersionChanged))
             dialect.VersionDecided();
+        // On the way back, Go's 3.4 and 3.5 would reject a second learner when they replay the log, and crash at its next entry.
+        if (effects.HasFlag(ApplyEffects.MembersChanged)
+            && cluster.Current is { LearnerCount: > 1 } now && now.Version < ClusterVersion.V36)
+        {
+            snapshots.Request();
+        }
         if (effects.HasFlag(ApplyEffects.SnapshotDue))
             snapshots.Force();
         if (effects.HasFlag(ApplyEffects.RemovedSelf))

@@ -34,6 +34,15 @@ internal sealed class ClusterCapabilities(
 
     private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
 
+    /// <summary>Some member ran that release of Go's etcd, or a later one, when it last responded.</summary>
+    public bool HasGoMemberFrom(ClusterVersion release) =>
+        Others.Any(member => _findings.GetValueOrDefault(member.Id)?.Program is { Features: null } go && go.MinorVersion >= release);
+
+    /// <summary>A member that has not responded since this one started, in a cluster of that version.</summary>
+    public StoredMember? FindUnknownAt(ClusterVersion version) => cluster.Current.Version == version
+        ? Others.FirstOrDefault(member => member.IsStarted && _findings.GetValueOrDefault(member.Id)?.Program is null)
+        : null;
+
     /// <inheritdoc cref="IMember.MayHaveGoBefore"/>
     public bool MayHaveGoBefore(ClusterVersion release) =>
         cluster.Current.Version < release && Others.Any(member => member.IsStarted && IsOurs(member.Id) != true);

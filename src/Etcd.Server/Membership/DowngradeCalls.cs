@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Membership;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
 using Etcd.Store.Membership;
@@ -8,7 +9,8 @@ using Action = Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction;
 namespace Etcd.Server.Membership;
 
 /// <summary>Maintenance.Downgrade (docs/formats/api.md#maintenance): allows members of the minor version below to join.</summary>
-internal sealed class DowngradeCalls(Cluster cluster, Proposer proposer, Func<CancellationToken, ValueTask> readBarrier)
+internal sealed class DowngradeCalls(
+    Cluster cluster, ClusterCapabilities capabilities, Proposer proposer, Func<CancellationToken, ValueTask> readBarrier)
 {
     /// <returns>The version as Downgrade answers it: major.minor.</returns>
     public async ValueTask<string> RunAsync(Action action, string version, CancellationToken cancellationToken)
@@ -44,6 +46,12 @@ internal sealed class DowngradeCalls(Cluster cluster, Proposer proposer, Func<Ca
         string[] parts = version.Split('.');
         if (int.Parse(parts[0]) != current.Major || int.Parse(parts[1]) != current.Minor - 1 || current < ClusterVersion.V35)
             throw new EtcdException(EtcdError.InvalidDowngradeTargetVersion);
+        if (capabilities.MayHaveGoBefore(ClusterVersion.V36))
+        {
+            throw new EtcdException(new EtcdError(
+                StatusCode.FailedPrecondition,
+                "etcdserver: a member may run etcd 3.5, which exits at a downgrade; run this server on every member first"));
+        }
         if (cluster.Current.Downgrade.Enabled)
             throw new EtcdException(EtcdError.DowngradeInProcess);
     }

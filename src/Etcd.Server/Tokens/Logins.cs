@@ -3,16 +3,19 @@ using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.Store.Membership;
 using Google.Protobuf;
 
 namespace Etcd.Server.Tokens;
 
 /// <summary>Passwords: logging in (docs/formats/api.md#log-in) and hashing new ones, with bcrypt off the request threads.</summary>
 internal sealed class Logins(
-    AuthStore auth, Proposer proposer, TokenProvider tokens, Func<CancellationToken, ValueTask> readBarrier, int bcryptCost, Logger log) : IDisposable
+    AuthStore auth, Proposer proposer, TokenProvider tokens, Func<CancellationToken, ValueTask> readBarrier,
+    ClusterCapabilities capabilities, int bcryptCost, Logger log) : IDisposable
 {
     private readonly PasswordWorkers _workers = new();
 
@@ -35,17 +38,20 @@ internal sealed class Logins(
             if (result.Error is { } error)
                 throw new EtcdException(error);
             // The password was checked against what may have changed before the login was applied: then once more.
-            if (auth.Current.Revision == view.Revision)
-                return tokens.Sign(userName, view.Revision) ?? AuthenticateResponse.Parser.ParseFrom(result.Body.Span).Token;
+            if (auth.Current.Revision != view.Revision)
+                continue;
+            string simple = AuthenticateResponse.Parser.ParseFrom(result.Body.Span).Token;
+            return tokens.Sign(userName, view.Revision)
+                ?? (capabilities.HasGoMemberFrom(ClusterVersion.V35) ? SimpleTokens.AsGoSpellsIt(simple) : simple);
         }
     }
 
     /// <returns>base64 of the bcrypt text, as it travels in the log.</returns>
-    /// <exception cref="EtcdException">The password is too long for bcrypt.</exception>
+    /// <exception cref="EtcdException">The password is too long for bcrypt, or is not UTF-8.</exception>
     public async ValueTask<string> HashAsync(string password, CancellationToken cancellationToken)
     {
-        if (Encoding.UTF8.GetByteCount(password) > Bcrypt.MaxPasswordBytes)
-            throw new EtcdException(EtcdError.PasswordTooLong);
+        if (Bcrypt.Validate(password) is { } invalid)
+            throw new EtcdException(invalid);
         byte[] hash = await _workers.RunAsync(
             () => Bcrypt.Hash(password, bcryptCost, SecureRandom.GetBytes(Bcrypt.SaltBytes)), cancellationToken);
         return Convert.ToBase64String(hash);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Etcd.Cryptography;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
@@ -29,6 +30,13 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
 
     /// <summary>The random half of a new token.</summary>
     public static string NewPrefix() => SecureRandom.GetText(Letters, PrefixLength);
+
+    /// <returns>Null if the token does not end in an index.</returns>
+    public static ulong? IndexOf(string token) => token.LastIndexOf('.') is >= 0 and var dot
+        && ulong.TryParse(token.AsSpan(dot + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ulong index) ? index : null;
+
+    /// <summary>A token as Go's etcd spells it from 3.5 on, with the index of the entry before the login.</summary>
+    public static string AsGoSpellsIt(string token) => WithIndex(token, IndexOf(token) - 1);
 
     public override ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience) =>
         new TokenDirectory(this, auth, appliedIndex, clock, patience);
@@ -86,6 +94,9 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
         return use.UserName;
     }
 
+    /// <summary>As <see cref="Find"/>, also for Go's spelling.</summary>
+    public string? FindInEitherSpelling(string token) => Find(token) ?? Find(WithIndex(token, IndexOf(token) + 1));
+
     public override void Sweep()
     {
         long now = clock.GetTimestamp();
@@ -98,6 +109,8 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
         if (_tokens.Count is var count && count > maxBytes / TokenBytes)
             Forget(count - (int)(maxBytes / TokenBytes / 4 * 3));
     }
+
+    private static string WithIndex(string token, ulong? index) => index is null ? token : $"{token[..token.LastIndexOf('.')]}.{index}";
 
     private void Forget(int count)
     {

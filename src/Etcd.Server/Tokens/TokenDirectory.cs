@@ -1,4 +1,3 @@
-using System.Globalization;
 using Etcd.Store.Auth;
 
 namespace Etcd.Server.Tokens;
@@ -12,10 +11,9 @@ internal sealed class TokenDirectory(SimpleTokens tokens, Func<AuthView> auth, F
     public ValueTask<Identity?> FindAsync(string token, CancellationToken cancellationToken)
     {
         // A token that is known here comes from a login that was applied here.
-        if (tokens.Find(token) is { } user)
+        if (tokens.FindInEitherSpelling(token) is { } user)
             return new ValueTask<Identity?>(new Identity(user, auth().Revision));
-        int dot = token.LastIndexOf('.');
-        if (dot < 0 || !ulong.TryParse(token.AsSpan(dot + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ulong index) || appliedIndex() >= index)
+        if (SimpleTokens.IndexOf(token) is not { } index || appliedIndex() >= index)
             return new ValueTask<Identity?>((Identity?)null);
         return WaitAsync(token, index, cancellationToken);
     }
@@ -30,6 +28,6 @@ internal sealed class TokenDirectory(SimpleTokens tokens, Func<AuthView> auth, F
                 return null;
             await Task.Delay(s_pollInterval, clock, cancellationToken);
         }
-        return tokens.Find(token) is { } user ? new Identity(user, auth().Revision) : null;
+        return tokens.FindInEitherSpelling(token) is { } user ? new Identity(user, auth().Revision) : null;
     }
 }

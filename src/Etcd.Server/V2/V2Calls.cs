@@ -5,23 +5,40 @@ using Etcd.Server.Capabilities;
 using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
+using Etcd.Server.Reads;
 using Etcd.Store.Apply;
+using Etcd.Store.Membership;
 using Etcd.Store.V2;
 
 namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, LoopInbox inbox, TimeProvider clock)
+    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, LoopInbox inbox,
+    ReadBarrier barrier, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
 
+    private long UnixNanoseconds => (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+
     /// <summary>See <see cref="IMember.ProposeV2Async"/>.</summary>
     public async ValueTask<V2Result> ProposeAsync(Request request, IRequestSource? source, CancellationToken cancellationToken)
     {
+        // Go's etcd rejects a log with any v2 entry from 3.6 on, so a mere read must not add the first.
+        if (request.Method == "QGET" && !store.HasUserData)
+        {
+            await barrier.WaitAsync(cancellationToken);
+            return store.Get(request.Path, request.Recursive, UnixNanoseconds);
+        }
         if (await capabilities.FindObstacleAsync(Feature.V2, cancellationToken) is { } obstacle)
             throw new EtcdException(EtcdError.V2NotUnderstood(obstacle.Member.Name, obstacle.Version!));
+        if (capabilities.FindUnknownAt(ClusterVersion.V36) is { } absent && !store.HasUserData)
+        {
+            throw new EtcdException(new EtcdError(
+                StatusCode.FailedPrecondition,
+                $"etcdserver: member {absent.Name} is down and may run etcd 3.6, which crashes at a v2 write; start or remove it first"));
+        }
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
         ulong id = ids.Next();
@@ -36,8 +53,7 @@ internal sealed class V2Calls(
             return;
         if (await capabilities.FindObstacleAsync(Feature.V2, term.Cancellation) is not null)
             return; // Expired keys stay until the member that cannot apply v2 requests is gone.
-        long now = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
-        byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = now }, ids.Next());
+        byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = UnixNanoseconds }, ids.Next());
         inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(RequestId: 0, data), term.Number));
     }
 }

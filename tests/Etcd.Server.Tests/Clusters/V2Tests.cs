@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Peers;
+using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.TestKit.Cluster;
 
@@ -33,6 +34,28 @@ public sealed class V2Tests
         EtcdException refusal = await Assert.ThrowsAsync<EtcdException>(async () => await cluster["a"].ProposeV2Async(Put("/1/k", "x"), CancellationToken.None));
         Assert.StartsWith("etcdserver: member c runs etcd 3.6.1, which stops for ever", refusal.Message, StringComparison.Ordinal);
         Assert.Null(cluster["a"].V2.Get("/1/k", recursive: false, now: 0).Event);
+    }
+
+    [Fact]
+    public async Task Requests_AfterARestartWhileThatMemberIsDown_StayOutOfTheLog()
+    {
+        await using var cluster = new TestCluster();
+        static MemberOptions Capped(MemberOptions options) => options with { MaxClusterVersion = ClusterVersion.V36 };
+        string[] names = ["a", "b", "c"];
+        string all = string.Join(',', names.Select(static name => $"{name}={TestCluster.PeerUrl(name)}"));
+        Member[] members = await Task.WhenAll(names.Select(name => cluster.StartOneAsync(name, all, settings: Capped)));
+        await Task.WhenAll(members.Select(static member => member.Ready));
+        await TestCluster.WaitUntilAsync(() => cluster["a"].Cluster.Current.Version == ClusterVersion.V36, "no cluster version");
+        await cluster.StopAsync("c");
+        await cluster.StopAsync("a");
+        Member restarted = await cluster.StartOneAsync("a", "", settings: Capped);
+        await restarted.Ready;
+
+        EtcdException refusal =
+            await Assert.ThrowsAsync<EtcdException>(async () => await restarted.ProposeV2Async(Put("/1/k", "x"), CancellationToken.None));
+
+        Assert.Contains("member c is down", refusal.Message, StringComparison.Ordinal);
+        Assert.NotNull((await restarted.ProposeV2Async(new Request { Method = "QGET", Path = "/1" }, CancellationToken.None)).Event);
     }
 
     private static Request Put(string path, string value) => new() { Method = "PUT", Path = path, Val = value };

@@ -12,6 +12,9 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     /// <summary>With a large database, some commands take longer than the five seconds that etcdctl waits.</summary>
     public const string Patience = "--command-timeout=10m";
 
+    /// <summary>Belongs to each fix that restarts members.</summary>
+    public const string InTurn = "one member at a time, when `etcdctl member ok-to-stop NAME` allows it";
+
     /// <summary>Removes the history before a revision, and returns when that is done.</summary>
     public string Compact(long revision) => Anywhere(Patience, "compaction", "--physical", revision.ToString(CultureInfo.InvariantCulture));
 

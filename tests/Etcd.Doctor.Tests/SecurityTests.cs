@@ -156,9 +156,11 @@ public sealed class SecurityTests
         Assert.Equal(
             "mkdir -p /etc/etcd && printf '%s\\n' '' ETCD_AUTO_TLS=false >>/etc/etcd/etcd.conf && systemctl restart etcd",
             FixOf(static _ => { }).Command);
-        Assert.Equal(("restart the member with --auto-tls=false", ""), Words(FixOf(static process => process.Flags.Add("auto-tls"))));
+        const string InTurn = "; restart one member at a time, when `etcdctl member ok-to-stop NAME` allows it";
         Assert.Equal(
-            ("set \"client-transport-security: auto-tls: false\" in /e.yaml and restart the member", ""),
+            ("restart the member with --auto-tls=false" + InTurn, ""), Words(FixOf(static process => process.Flags.Add("auto-tls"))));
+        Assert.Equal(
+            ("set \"auto-tls: false\" under client-transport-security in /e.yaml and restart the member" + InTurn, ""),
             Words(FixOf(static process => process.ConfigFile = "/e.yaml")));
 
         static (string, string) Words(Fix fix) => (fix.Advice, fix.Command);
@@ -168,6 +170,38 @@ public sealed class SecurityTests
             r.Client.AutoTls = true;
             change(r.Process);
         }), "client-auto-tls").Observations[0].Fix!;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Fix_WhileAMemberIsDown_RestartsNoMemberThatTheQuorumNeeds(bool isLearnerDown)
+    {
+        InspectedMember first = Good(1), down = new(Clusters.Dead(Clusters.Member(4)) with { IsLearner = isLearnerDown });
+        first.Report!.Client.AutoTls = true;
+
+        Fix fix = FirstFix("client-auto-tls", first, Good(2), Good(3), down);
+
+        Assert.Equal(isLearnerDown, fix.Command.Length > 0);
+        Assert.Equal(!isLearnerDown, fix.Advice.StartsWith("first bring back m4", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Fix_KeyThatOtherMembersHave_IsCopiedAndNotMadeAgain()
+    {
+        Assert.StartsWith("copy the key of m1", Advice("encryption", static r => r.Encryption = null), StringComparison.Ordinal);
+        Assert.StartsWith("copy the public recovery key of m1", Advice("recovery-key", s_faults["recovery-key"]), StringComparison.Ordinal);
+
+        static string Advice(string id, Action<SecurityFactsResponse> fault) => Item(With(fault), id).Observations[0].Fix!.Advice;
+    }
+
+    [Fact]
+    public void Fix_EncryptionBesideGosEtcd_DoesNotRestartTheMemberIntoARejection()
+    {
+        InspectedMember first = Good(1);
+        first.Report!.Encryption = null;
+
+        Assert.Equal("", FirstFix("encryption", first, new(Clusters.Member(2)), new(Clusters.Member(3))).Command);
     }
 
     [Fact]
@@ -199,6 +233,9 @@ public sealed class SecurityTests
         Assert.Contains("the chart's values", ofKey.Advice, StringComparison.Ordinal);
         Assert.EndsWith("shop logs m2 --tail=50", Item(report, "audit").Observations[0].Fix!.Command, StringComparison.Ordinal);
     }
+
+    private static Fix FirstFix(string id, params InspectedMember[] members) =>
+        Item(SecurityReport.Of(new SecurityFacts { AskedAt = Clusters.Now, Members = members }, ["etcdctl"], []), id).Observations[0].Fix!;
 
     private static SecurityItem Item(SecurityReport report, string id) => report.Items.Single(item => item.Id == id);
 

@@ -1,3 +1,5 @@
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Security.Rules;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Security;
 
@@ -17,13 +19,17 @@ internal static class Fixes
     /// process, nobody knows what starts it.</summary>
     /// <param name="process">Null if the member has not said how it was started.</param>
     /// <param name="prepare">Commands that must run first.</param>
-    public static Fix Set(ProcessFacts? process, Setting[] settings, params string[] prepare)
+    public static Fix Set(ProcessFacts? process, Setting[] settings, params string[] prepare) =>
+        Describe(process, settings, prepare) with { Restarts = true };
+
+    private static Fix Describe(ProcessFacts? process, Setting[] settings, string[] prepare)
     {
         string flags = string.Join(' ', settings.Select(static setting => $"--{setting.Flag}={setting.Value}"));
         string then = prepare.Length > 0 ? "run the command, then " : "";
         if (process is { ConfigFile.Length: > 0 })
         {
-            string keys = string.Join(" and ", settings.Select(static setting => $"\"{setting.ConfigKey}: {setting.YamlValue}\""));
+            string keys = string.Join(" and ", settings.Select(static setting => $"\"{setting.ConfigKey}: {setting.YamlValue}\""
+                + (setting.ConfigSection.Length > 0 ? $" under {setting.ConfigSection}" : "")));
             return Local($"{then}set {keys} in {process.ConfigFile} and restart the member", prepare);
         }
         if (process is not { IsPackagedService: true } || settings.Any(setting => process.Flags.Contains(setting.Flag)))
@@ -31,7 +37,7 @@ internal static class Fixes
         // The empty line is for a file without a final line break.
         string lines = string.Join(' ', settings.Select(static setting => $"{setting.Variable}={setting.ShellValue}"));
         return Local(
-            $"set {flags}, on one member at a time",
+            $"set {flags}",
             [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"printf '%s\\n' '' {lines} >>{ServiceSettings}",
                 "systemctl restart etcd"]);
     }
@@ -39,13 +45,36 @@ internal static class Fixes
     /// <summary>Certificates for every member. No single command can move a running cluster to them.</summary>
     public static Fix AddTls(Inspection cluster)
     {
+        const string Guide = "\"Add TLS to a running cluster\" of docs/secure/security-check.md";
+        SecurityFactsResponse[] reports = [.. cluster.Facts.Members.Select(static one => one.Report).OfType<SecurityFactsResponse>()];
+        // A second CA would cut off the members that already have the first.
+        if (reports.Any(static report => HasMutualTls(report.Client) && HasMutualTls(report.Peer)))
+            return new Fix($"keep the CAs that are in use, and complete steps 2 to 4 in {Guide}");
+        return cluster.Facts.Members.Any(UsesTls)
+            ? ReplaceCertificates(cluster)
+            : CreateCertificates(cluster, $"create certificates, and install them as in {Guide}");
+
+        static bool HasMutualTls(TlsFacts tls) => tls is { IsGenerated: false, TrustedCaFile.Length: > 0 } && TransportRules.ServesTls(tls);
+
+        static bool UsesTls(InspectedMember one) =>
+            one.Member.PeerUrls.Concat(one.Member.ClientUrls).Any(static url => url.StartsWith("https:", StringComparison.Ordinal));
+    }
+
+    /// <summary>New CAs for a cluster that already uses TLS. Members with old and new certificates reject each other.</summary>
+    public static Fix ReplaceCertificates(Inspection cluster) => cluster.Facts.Members.All(static one => one.Member.RenewsCertificates)
+        ? new Fix("replace the CAs (docs/secure/pki.md)", cluster.Cures.Anywhere("pki", "rotate"))
+        : CreateCertificates(
+            cluster,
+            "plan an outage: create certificates, give them to members and clients, and restart all members together, "
+                + "as in \"Replace the certificates\" of docs/secure/security-check.md");
+
+    private static Fix CreateCertificates(Inspection cluster, string advice)
+    {
         IEnumerable<string> members = cluster.Facts.Members.Select(static one => one.Member)
             .Where(static member => member is { Name.Length: > 0, Machine.Length: > 0 })
             .Select(static member => $"{member.Name}={member.Machine.Trim('[', ']')}").Order(StringComparer.Ordinal);
-        const string Advice =
-            "create certificates, and install them as in \"Add TLS to a running cluster\" of docs/secure/security-check.md";
         string list = string.Join(',', members);
-        return new Fix(Advice, list.Length > 0 ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
+        return new Fix(advice, list.Length > 0 ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
     }
 
     public static string Paths(IEnumerable<FileFacts> files) =>
@@ -58,7 +87,9 @@ internal sealed record Setting(string Flag, string Value)
     /// <summary>The value as a word of the shell.</summary>
     public string ShellValue { get; init; } = ShellWord.Quote(Value);
 
-    /// <summary>With its section, if it is in one.</summary>
+    /// <summary>Empty for the top level of the config file.</summary>
+    public string ConfigSection { get; init; } = "";
+
     public string ConfigKey { get; init; } = Flag;
 
     public string YamlValue { get; init; } = Value.Length > 0 ? Value : "''";

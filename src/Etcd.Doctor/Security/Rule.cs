@@ -23,7 +23,7 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
     public IReadOnlyList<Observation> Each(Func<InspectedMember, Observation?> judge) =>
     [
         .. Facts.Members.OrderBy(static one => one.Member.Title, StringComparer.Ordinal)
-            .Select(one => (one.Member, Seen: judge(one)))
+            .Select(one => (one.Member, Seen: KeepQuorum(judge(one), one.Member)))
             .Where(static one => one.Seen is not null)
             .GroupBy(static one => one.Seen!, static one => one.Member)
             .Select(static same => same.Key with
@@ -37,4 +37,22 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
             .Select(static seen => seen.Fix is { IsLocal: true } fix ? Deployment.Of(seen.Machines).Render(seen, fix) : seen)
             .OrderByDescending(static observation => observation.Outcome),
     ];
+
+    /// <summary>Adds to a fix when its restart is safe, and withholds its command while the quorum needs the member.</summary>
+    private Observation? KeepQuorum(Observation? seen, MemberFacts member)
+    {
+        MemberFacts[] voters = [.. Facts.Members.Select(static one => one.Member).Where(static one => !one.IsLearner && !one.IsUnlisted)];
+        if (seen?.Fix is not { Restarts: true } fix || member.IsLearner || voters.Length == 1)
+            return seen;
+        // A member that is out of this machine's reach may well be running. One without an ID stands for an unknown number.
+        string[] down = [.. voters.Where(static one => one is { Answers: false, IsOutOfReach: false }).Select(static one => one.Title)];
+        bool keepsQuorum = voters.Length - down.Length - 1 > voters.Length / 2 || voters.Any(static one => one.Id == 0);
+        return seen with
+        {
+            Fix = keepsQuorum ? fix with { Advice = $"{fix.Advice}; restart {Cures.InTurn}" }
+                : down.Length == 0 ? fix with { Advice = $"{fix.Advice}; with two voters, each restart interrupts the service" }
+                : new Fix(
+                    $"first bring back {string.Join(", ", down)}, and check again: the fix restarts a member that the quorum needs"),
+        };
+    }
 }

@@ -52,6 +52,9 @@ public sealed record Fix(string Advice, string Command = "")
     /// <summary>The command runs as root on the member's machine.</summary>
     internal bool IsLocal { get; init; }
 
+    /// <summary>Following it restarts the member.</summary>
+    internal bool Restarts { get; init; }
+
     /// <summary>What to do there, if the member's deployment chooses the command.</summary>
     internal MachineAction? Action { get; init; }
 }

@@ -17,5 +17,6 @@ internal sealed record Side(string Name, string Prefix)
 
     public string Flag(string name) => $"--{Prefix}{name}";
 
-    public Setting Setting(string name, string value) => new(Prefix + name, value) { ConfigKey = $"{Name}-transport-security: {name}" };
+    public Setting Setting(string name, string value) =>
+        new(Prefix + name, value) { ConfigKey = name, ConfigSection = $"{Name}-transport-security" };
 }

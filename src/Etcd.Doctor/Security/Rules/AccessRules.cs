@@ -75,7 +75,9 @@ internal static class AccessRules
     private static IReadOnlyList<Observation> HashesPasswords(Inspection cluster)
     {
         const string Exposed = "so a new password is written to the log of every member as it is";
-        var upgrade = new Fix("upgrade every member, start each with --hold-cluster-version=false, and then change all passwords");
+        var upgrade = new Fix(
+            "upgrade every member, start each with --hold-cluster-version=false, and then change all passwords. "
+                + "The old release cannot open the data afterwards");
         return cluster.Each(
             report => report.ClusterVersion switch
             {

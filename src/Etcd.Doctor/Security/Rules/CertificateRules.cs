@@ -29,7 +29,7 @@ internal static class CertificateRules
             return Failed("it has no CA", Fixes.AddTls(cluster));
         // kubeadm's name for the CA of kubelets and users.
         if (trusted.Any(static authority => authority.CommonName == "kubernetes"))
-            return Failed("it trusts \"CN=kubernetes\", the CA of the Kubernetes cluster", Fixes.AddTls(cluster));
+            return Failed("it trusts \"CN=kubernetes\", the CA of the Kubernetes cluster", Fixes.ReplaceCertificates(cluster));
         string names = string.Join(", ", trusted.Select(static authority => $"\"{authority.Subject}\"").Distinct(StringComparer.Ordinal));
         return NotChecked($"it trusts {names}; what else they sign cannot be seen");
     });
@@ -99,7 +99,7 @@ internal static class CertificateRules
         string list = string.Join(',', names);
         Fix fix = Fixes.Set(report.Process, [Side.Peer.Setting("cert-allowed-cn", list) with
         {
-            ConfigKey = "peer-transport-security: allowed-cn",
+            ConfigKey = "allowed-cn",
             YamlValue = $"[{list}]",
         }]);
         return fix with { Advice = fix.Advice + "; no client may have one of these names, and a new member's must be added" };

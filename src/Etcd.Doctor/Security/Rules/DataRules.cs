@@ -63,12 +63,19 @@ internal static class DataRules
     /// <summary>All members need the same key, so only a sole member can make its own.</summary>
     private static Fix AddKey(Inspection cluster, ProcessFacts process)
     {
+        InspectedMember? owner = cluster.Facts.Members.FirstOrDefault(static one => one.Report?.Encryption is not null);
+        if (owner is null && AwaitReports(cluster) is { } wait)
+            return wait;
+        if (owner?.Report!.Encryption.KeySource is [_, ..] and not "file")
+            return new Fix($"give it the --encryption-key of {owner.Member.Title}, and access to that key") { Restarts = true };
         bool isAlone = cluster.Facts.Members.Count == 1;
         string[] make = isAlone ? [Fixes.MakeFolder, $"{{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}"] : [];
         Fix fix = Fixes.Set(
             process, [new("encryption-key", $"file:{KeyFile}")],
             [.. make, $"chown {ShellWord.Quote(process.User)} {KeyFile}", $"chmod 600 {KeyFile}"]);
-        string first = isAlone ? "" : $"copy one key (head -c 32 /dev/urandom) to {KeyFile} on every machine; ";
+        string first = isAlone ? ""
+            : owner is not null ? $"copy the key of {owner.Member.Title} to {KeyFile} on this member's machine; "
+            : $"copy one key (head -c 32 /dev/urandom) to {KeyFile} on every machine; ";
         return fix with { Advice = $"{first}{fix.Advice}. Keep a copy of the key elsewhere: the data is lost without it" };
     }
 
@@ -82,14 +89,24 @@ internal static class DataRules
         { HasRecoveryKey: true } => Passed("--encryption-recovery-key is set"),
         _ => Failed(
             "--encryption-recovery-key is not set, so losing the key loses the data and its backups",
-            AddRecoveryKey(report.Process)),
+            AddRecoveryKey(cluster, report.Process)),
     });
 
-    private static Fix AddRecoveryKey(ProcessFacts process)
+    /// <summary>A member without a report may already have a key, or run Go's etcd, beside which a member with a key does not
+    /// start.</summary>
+    private static Fix? AwaitReports(Inspection cluster) => cluster.Facts.Members.FirstOrDefault(static one =>
+        one.Report is null && one.Member is { Id: not 0, IsOutOfReach: false, IsUnlisted: false }) is { } unseen
+            ? new Fix($"check again when {unseen.Member.Title} runs this server and responds, because all members need the same key")
+            : null;
+
+    private static Fix AddRecoveryKey(Inspection cluster, ProcessFacts process)
     {
         Fix fix = Fixes.Set(process, [new("encryption-recovery-key", $"file:{RecoveryFile}")], $"chmod 644 {RecoveryFile}");
+        if (cluster.Facts.Members.FirstOrDefault(static one => one.Report?.Encryption is { HasRecoveryKey: true }) is { } owner)
+            return fix with { Advice = $"copy the public recovery key of {owner.Member.Title} to {RecoveryFile}, and {fix.Advice}" };
         const string Make = "openssl genrsa -out recovery.pem 4096 && openssl pkey -in recovery.pem -pubout -out recovery-public.pem";
-        return fix with { Advice = $"make a pair elsewhere ({Make}), copy the public key to {RecoveryFile}, and {fix.Advice}" };
+        return AwaitReports(cluster)
+            ?? fix with { Advice = $"make a pair elsewhere ({Make}), copy the public key to {RecoveryFile}, and {fix.Advice}" };
     }
 
     private static Observation? LackedByGo(InspectedMember member, string feature) =>

@@ -132,8 +132,9 @@ internal static class TransportRules
         MemberFacts member = cluster.Facts.Members.First(one => ReferenceEquals(one.Report, report)).Member;
         if (!ServesTls(report.Client) || report.Peer.ListenUrls.Concat(member.ClientUrls).Any(IsPlainText) || report.HasHttpListeners)
             return Fixes.AddTls(cluster);
-        return Fixes.Set(
+        Fix fix = Fixes.Set(
             report.Process, [new("listen-client-urls", string.Join(',', report.Client.ListenUrls.Where(static url => !IsPlainText(url))))]);
+        return fix with { Advice = $"move the clients and probes of that URL to https://, then {fix.Advice}" };
     }
 
     private static bool IsPlainText(string url) => new ListenerFacts(url).IsPlainText;
@@ -146,12 +147,19 @@ internal static class TransportRules
             { RequiresCertificate: false } => Failed("calling members are not asked for a certificate", Fixes.AddTls(cluster)),
             { SkipsAddressCheck: true } => Failed(
                 "--peer-skip-client-san-verification is set, so a peer's certificate works from any address",
-                Fixes.Set(report.Process, [new("peer-skip-client-san-verification", "false")])),
+                CheckPeerAddresses(report)),
             _ => Passed("no verification is skipped"),
         },
         member => member.PeerListeners.Any(static one => one.IsPlainText || one.ServesAnybody == true)
             ? Failed("its peer port serves callers without a certificate", Fixes.AddTls(cluster))
             : null);
+
+    private static Fix CheckPeerAddresses(SecurityFactsResponse report)
+    {
+        const string Condition = "members reject a peer whose certificate lacks the address that it calls from, as behind NAT or a proxy";
+        Fix fix = Fixes.Set(report.Process, [Side.Peer.Setting("skip-client-san-verification", "false")]);
+        return fix with { Advice = $"without it, {Condition}. If there is no such peer, {fix.Advice}" };
+    }
 
     private static IReadOnlyList<Observation> HasNoWeakSuites(Inspection cluster) => cluster.Each(
         static report => report.WeakCipherSuites.Count > 0

@@ -90,6 +90,7 @@ public sealed class EndpointTests
 
     [Theory]
     [InlineData(Managed, "remote error: tls: unknown certificate authority", "member replace m2")]
+    [InlineData(Managed, "x509: certificate signed by unknown authority", "member replace m2")]
     [InlineData(Managed, "x509: certificate has expired or is not yet valid: current time 1 is before 2", "timedatectl set-ntp true")]
     [InlineData("", "remote error: tls: unknown certificate authority", "pki check --endpoint=http://10.0.0.2:2379")]
     public void Tls_FailsWithOneMember_HasAKnownCauseOnlyInAManagedCluster(string metrics, string problem, string fix)
@@ -98,6 +99,18 @@ public sealed class EndpointTests
         MemberFacts behind = Clusters.Member(2) with { Problem = problem, LeaderId = 0 };
         ClusterFacts facts = Clusters.Healthy with { Members = [other, behind, Clusters.Member(3)] };
         Assert.EndsWith(fix, facts.OnlyFinding().Cure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rotation_MissedByTheCallersOwnMember_IsNotBlamedOnTheOthers()
+    {
+        MemberFacts own = Clusters.Member(1) with { Metrics = MetricSamples.Parse(Managed), LeaderId = 0 };
+        ClusterFacts facts = Clusters.Healthy with { Members = [own, Rejecting(2), Rejecting(3)] };
+
+        Assert.DoesNotContain(Diagnosis.Of(facts, []).Findings, static finding => finding.Fix == "stop it, and replace it");
+
+        static MemberFacts Rejecting(ulong id) =>
+            Clusters.Member(id) with { Problem = "remote error: tls: unknown certificate authority", LeaderId = 0 };
     }
 
     private static ClusterFacts Alone(params MemberFacts[] endpoints)

@@ -36,7 +36,8 @@ internal static class MemberCheck
             return OfOutOfReach(member, cures);
         if (member.Problem is { } problem)
         {
-            if (facts.Answering.Any(static other => other.RenewsCertificates) && OfManagedTls(member, problem, cures) is { } explained)
+            if (facts.Answering.Any(static other => other.RenewsCertificates)
+                && OfManagedTls(member, problem, facts, cures) is { } explained)
                 return explained;
             return new Finding(Name, Severity.Error, $"member {member.Title} does not answer at {member.Endpoint}: {problem}")
             {
@@ -113,9 +114,12 @@ internal static class MemberCheck
 
     /// <summary>In a managed cluster TLS fails with one member alone for two reasons, because all share their CAs and each dates its
     /// certificates by its own clock.</summary>
-    private static Finding? OfManagedTls(MemberFacts member, string problem, Cures cures)
+    private static Finding? OfManagedTls(MemberFacts member, string problem, ClusterFacts facts, Cures cures)
     {
-        if (problem.Contains("unknown certificate authority", StringComparison.Ordinal) && member.Name.Length > 0)
+        bool hasOtherCas = problem.Contains("unknown certificate authority", StringComparison.Ordinal)
+            || problem.Contains("signed by unknown authority", StringComparison.Ordinal);
+        // If the leader does not accept the caller either, it may be the caller's own member that has missed the rotation.
+        if (hasOtherCas && member.Name.Length > 0 && facts.Leader is { Answers: true } leader && !leader.IsConnectedTo(member.Id))
         {
             return new Finding(Name, Severity.Error, $"member {member.Title} has missed a rotation of the CAs: {problem}")
             {

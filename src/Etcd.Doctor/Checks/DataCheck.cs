@@ -44,7 +44,14 @@ internal static class DataCheck
         string save = member.Answers ? $"{Save(member, cures)} && " : "", disarm = isLast ? $" && {others.Anywhere("alarm", "disarm")}" : "";
         string what = $"the data of member {member.Title} differs from the others'{Contents(facts)}; "
             + "save it, remove the member, then add it again with an empty data directory";
-        return Found(what, save + others.Anywhere("member", "remove", id) + disarm) with { Member = member.Title };
+        return Found(what, save + others.Anywhere("member", "remove", id) + disarm) with
+        {
+            Member = member.Title,
+            Fix = facts.Answering.Any(static one => one.RenewsCertificates)
+                ? $"run this with the etcdctl.env of another member, because the removal revokes root's certificate on {member.Title}. "
+                    + "At its next start, the removed member says how it returns"
+                : "",
+        };
     }
 
     private static Finding Undecided(ClusterFacts facts, Cures cures)

@@ -12,6 +12,20 @@ public sealed class AdviceTests
         etcd_disk_wal_fsync_duration_seconds_count 1000
         """;
 
+    [Theory]
+    [InlineData("quota-backend-bytes", "the largest")]
+    [InlineData("ca-dir", "etcd adopt")]
+    [InlineData("cors", "the same")]
+    public void Settings_ThatDiffer_AreAlignedInTheSafeDirection(string flag, string advice)
+    {
+        MemberFacts[] members = [.. Clusters.Healthy.Members.Select(member => member with
+        {
+            Metrics = MetricSamples.Parse($"etcd_server_shared_setting_info{{flag=\"{flag}\",value=\"{member.Name}\"}} 1"),
+        })];
+
+        Assert.Contains(advice, (Clusters.Healthy with { Members = members }).OnlyFinding().Fix, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Alarm_ForTheOnlyMemberWithTheData_SavesItAndRemovesNobody()
     {

@@ -24,7 +24,7 @@ internal static class SettingsCheck
             yield return new Finding(Name, Severity.Warning, $"the members differ in --{setting.Key}: {where}")
             {
                 Member = values[0].Count() == 1 ? odd.Title : "",
-                Fix = "give all members the same, and restart those that you change one at a time",
+                Fix = $"{AdviceOn(setting.Key)}, and restart those that you change one at a time",
                 Cure = cures.Anywhere("member", "ok-to-stop", odd.Title),
             };
         }
@@ -34,6 +34,14 @@ internal static class SettingsCheck
         .Where(static sample => sample.Label("value").StartsWith("jwt HS", StringComparison.Ordinal)).Skip(1).Any()
             ? ["whether all members have the same secret in --auth-token"]
             : [];
+
+    /// <summary>The data or the clients may already exceed the smaller of two limits, and <c>--ca-dir</c> needs its files.</summary>
+    private static string AdviceOn(string flag) => flag switch
+    {
+        "quota-backend-bytes" or "max-request-bytes" or "max-txn-ops" or "max-learners" => "give all members the largest of these values",
+        "ca-dir" => "run `etcd adopt` for the members that lack it",
+        _ => "give all members the same",
+    };
 
     /// <summary>A member reports a list only by its checksum, because its metrics may be public.</summary>
     private static string Describe(string value) =>

@@ -6,7 +6,8 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Databases that come near their quota, or are mostly free space.</summary>
 internal static class SpaceCheck
 {
-    public const string IfStillFull = "if this command frees too little, delete keys and compact again, or raise --quota-backend-bytes";
+    public const string IfStillFull =
+        "if this command frees too little, delete keys and compact again, or raise --quota-backend-bytes on every member";
 
     // As the alerts EtcdDatabaseNearQuota and EtcdDatabaseFragmented of packaging/monitoring.
     private const double NearQuota = 0.8, Fragmented = 0.5;

@@ -18,6 +18,7 @@ internal static class VersionCheck
             yield return new Finding("versions", Severity.Warning, $"member {member.Title} runs etcd {member.Version}, others {newest}: the upgrade is not finished")
             {
                 Member = member.Title,
+                Fix = facts.Voters.Count() > 2 ? $"an upgrade restarts the member, so take {Cures.InTurn}" : "",
                 Action = MachineAction.Upgrade,
                 Machine = member.Machine,
             };

@@ -23,7 +23,7 @@ internal static class ConditionMetrics
         registry.AddSampledGauge(
             "etcd_disk_damaged_records", "Damaged records that a lone member does not serve.", () => member.Damage.QuarantinedRecords);
         registry.AddSampledGauge(
-            "etcd_disk_recent_repairs", "Repairs of the database since the start, or since member/damaged.db was last deleted.",
+            "etcd_disk_recent_repairs", "Repairs of the database until an hour after the last, plus 1 while member/damaged.db exists.",
             () => member.Damage.RecentRepairs);
         registry.AddSampledGauge(
             "etcd_disk_scrub_passes", "How often the scrubber has verified the whole database since the start.",

@@ -25,6 +25,9 @@ internal sealed class DamageWatch(
     /// <summary>A transfer that fails holds the writes up for an election timeout.</summary>
     private static readonly TimeSpan s_betweenHandovers = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a repair that has left no file to delete is reported.</summary>
+    private static readonly TimeSpan s_recent = TimeSpan.FromHours(1);
+
     private readonly DatabaseDamage _database = new(booted.Rooms.Backend);
     private readonly LocalRepair _local = new(booted.Rooms.Backend, options, log);
     private readonly Reminder _reminder = new(clock, TimeSpan.FromMinutes(10));
@@ -33,6 +36,7 @@ internal sealed class DamageWatch(
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
     private int _localRepairs = booted.WasRepairedWithoutCopy ? 1 : 0;
+    private long _repairedAt = clock.GetTimestamp();
     private long? _handoverAt;
 
     public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
@@ -41,11 +45,14 @@ internal sealed class DamageWatch(
 
     public DamageStatus Status => new(
         IsDamaged || booted.OwesRepair, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
-        Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0))
+        RecentLocalRepairs + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0))
     {
         HasLostItsLog = HasFolder(MemberLayout.LostPrefix),
         HasDataBeforeRestore = HasFolder(MemberLayout.MemberBeforeRestorePrefix),
     };
+
+    private int RecentLocalRepairs =>
+        clock.GetElapsedTime(Volatile.Read(ref _repairedAt)) < s_recent ? Volatile.Read(ref _localRepairs) : 0;
 
     private bool HasFolder(string prefix) => files.DirectoryExists(options.DataDirectory)
         && files.List(options.DataDirectory).Any(name => Path.GetFileName(name).StartsWith(prefix, StringComparison.Ordinal));
@@ -134,7 +141,7 @@ internal sealed class DamageWatch(
         // More damage shows again when it is read.
         if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine(IsInIndex)))
         {
-            Interlocked.Increment(ref _localRepairs);
+            CountRepair();
             _reminder.Reset();
             booted.Damage.Clear();
         }
@@ -142,6 +149,12 @@ internal sealed class DamageWatch(
         {
             _beyondLocalRepair = damage;
         }
+    }
+
+    private void CountRepair()
+    {
+        Volatile.Write(ref _localRepairs, RecentLocalRepairs + 1);
+        Volatile.Write(ref _repairedAt, clock.GetTimestamp());
     }
 
     // A record with a damaged name would be taken for garbage by the next compaction.
@@ -168,7 +181,7 @@ internal sealed class DamageWatch(
             Interlocked.Increment(ref _scrubPasses);
         if (rewritten > 0)
         {
-            Interlocked.Increment(ref _localRepairs);
+            CountRepair();
             log.Error(
                 "pages of the database were damaged on the disk, and were written again from memory", ("path", options.DatabasePath),
                 ("pages", rewritten), ("fix", "check this machine's disk"));
@@ -205,7 +218,8 @@ internal sealed class DamageWatch(
 /// <param name="IsDamaged">The database or the newest .snap file has damage that is not repaired.</param>
 /// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
 /// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
-/// <param name="RecentRepairs">Those since the start that kept no file, and one more while a damaged file is kept.</param>
+/// <param name="RecentRepairs">Repairs that kept no file, until an hour after the last, and one more while a damaged file is
+/// kept.</param>
 public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses, int RecentRepairs)
 {
     /// <summary>It has rejoined under a new id, and still keeps what was left of its data.</summary>

@@ -98,7 +98,7 @@ public sealed class LoneMemberTests
     }
 
     [Fact]
-    public void Database_LostBeforeTheFirstSnapshot_IsRebuiltAndCountsAsARepair()
+    public void Database_LostBeforeTheFirstSnapshot_IsRebuiltAndCountsAsARepairForAnHour()
     {
         var young = new DamagedCluster(members: 1, static options => options with { SnapshotCount = 1000 });
         SimMember lone = young.Members[0];
@@ -107,6 +107,8 @@ public sealed class LoneMemberTests
         young.Restart(lone);
         young.AssertAllSound();
         Assert.Equal(1, lone.Running!.Damage.RecentRepairs);
+        young.Cluster.Idle(3600);
+        Assert.Equal(0, lone.Running.Damage.RecentRepairs);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class WorstNightTests
         // This one fails after it has reserved the archive.
         await site.RunAsync("mkdir y && touch y/shared");
         await site.FailAsync("etcd init --name y --address $NET.8 --dir y --from $URL $KEY", "y/shared");
-        await site.RunAsync($"{Restore} $KEY", "Restored revision 3 ");
+        await site.RunAsync($"{Restore} $KEY", "Restored revision 3 ", "the backup has no --other-names");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "already been restored");
         await site.FailAsync($"{Restore} $KEY", "does not overwrite");
         // As a kill just before the end leaves it.

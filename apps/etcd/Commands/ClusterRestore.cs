@@ -198,6 +198,11 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         string[] known = [.. backup.Data.Content.Members.SelectMany(static old => old.ClientUrls)];
         if (!from.IsCopy && known.Length > 0 && !known.Contains(folder.ClientUrl, StringComparer.OrdinalIgnoreCase))
             yield return $"  address   {folder.ClientUrl}, where the old members had {string.Join(", ", known)}";
+        if (!from.IsCopy && SettingOf("other-names") is null)
+        {
+            yield return "  names     the backup has no --other-names: if clients call a load balancer or another name, "
+                + $"add that setting to {folder.Settings.Path}";
+        }
         yield return "  settings  " + (backup.Setup is not null ? "those that the old members shared"
             : $"the backup has none: add those of the old cluster, such as quota and compaction, to {folder.Settings.Path}");
         yield return "  archive   " + (ArchiveUrl.Length == 0 ? "none: this cluster is not backed up"

@@ -1,3 +1,4 @@
+using Etcd.TestKit;
 using static Setup.Machines;
 
 namespace Setup;
@@ -20,9 +21,12 @@ public sealed class StandbyTests : IDisposable
         await _site.RunAsync($"{As("a", "user add admin:secret")} && {As("a", "user grant-role admin root")}");
         foreach (string command in (string[])["endpoint health", "--user admin:secret endpoint health", "endpoint hashkv", "defrag"])
             await _site.RunAsync(As("a", $"{command} --cluster"), ".4:2379");
+        await _site.RunAsync(WaitOfPlaybook("a"), "cluster_id");
+        await _site.RunAsync(WaitOfPlaybook("d"), "cluster_id");
         await _site.StopAsync("a");
         await _site.UntilAsync(
             "(. ./d/etcdctl.env && ETCDCTL_COMMAND_TIMEOUT=2s etcdctl endpoint health)", "this standby cannot reach a leader");
+        await _site.FailAsync(WaitOfPlaybook("d"));
     }
 
     [Fact(Explicit = true)]
@@ -58,6 +62,15 @@ public sealed class StandbyTests : IDisposable
     }
 
     private static int HostOf(string name) => name[0] - 'a' + 1;
+
+    /// <summary>The command with which the Ansible playbook waits for a member.</summary>
+    private static string WaitOfPlaybook(string name)
+    {
+        string task = File.ReadAllText(Path.Combine(Golden.Root, "../../packaging/ansible/tasks/wait.yml"));
+        string script = task.Split("shell: |")[1].Split("  vars:")[0]
+            .Replace("{{ etcd_ctl_here }}", $"etcdctl -w json --endpoints https://$NET.{HostOf(name)}:2379", StringComparison.Ordinal);
+        return $"(. ./{name}/etcdctl.env; unset ETCDCTL_COMMAND_TIMEOUT; {script})";
+    }
 
     private async Task SetUpAsync(params string[] voters)
     {

@@ -1,6 +1,10 @@
-# Only a voter that has caught up with a quorum serves this read.
-- name: Wait until the member votes and serves
-  ansible.builtin.command: "{{ etcd_ctl }} --endpoints {{ (etcd_setup.stdout | from_json).clientUrl }} get health --keys-only"
+# Only a voter that has caught up with a quorum serves the first read. A standby never votes, and is the only learner that can be healthy.
+- name: Wait until the member serves as a voter or as a standby
+  ansible.builtin.shell: |
+    {{ etcd_ctl_here }} get health --keys-only && exit
+    {{ etcd_ctl_here }} endpoint health >&2 && {{ etcd_ctl_here }} get health --keys-only --consistency=s
+  vars:
+    etcd_ctl_here: "{{ etcd_ctl }} --endpoints {{ (etcd_setup.stdout | from_json).clientUrl | quote }}"
   register: etcd_read
   changed_when: false
   until: etcd_read.rc == 0

@@ -104,11 +104,12 @@ internal sealed class Machines : IDisposable
 
     /// <summary>Kills and starts all members, and restores the archive. Each of them, and the restore, must have the same keys.</summary>
     /// <param name="key">The flag of the archive's encryption key, if it has one.</param>
-    public async Task RestartAllAndRestoreAsync(string key = "")
+    /// <param name="archiveStatus">What <c>archive status</c> must say first.</param>
+    public async Task RestartAllAndRestoreAsync(string key = "", string archiveStatus = "status   healthy")
     {
         const string Digest = "get --prefix '' --consistency=s | sha256sum";
         await RunAsync(As("a", "put last-write 1"));
-        await UntilAsync(As("a", "archive status"), "status   healthy");
+        await UntilAsync(As("a", "archive status"), archiveStatus);
         string keys = await RunAsync(As("a", "get --prefix '' | sha256sum"));
         string[] names = [.. _running.Keys];
         Array.ForEach(names, Kill);

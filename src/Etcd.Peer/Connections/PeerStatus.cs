@@ -10,6 +10,7 @@ internal sealed class PeerStatus(ulong peerId, NetworkContext context)
     private readonly Lock _lock = new();
     private readonly string _peer = NetworkContext.Hex(peerId);
     private long? _activeSince;
+    private long _confirmedAt;
 
     /// <summary>Null while it does not answer.</summary>
     public TimeSpan? ActiveFor
@@ -25,9 +26,10 @@ internal sealed class PeerStatus(ulong peerId, NetworkContext context)
     {
         lock (_lock)
         {
+            _confirmedAt = context.Clock.GetTimestamp();
             if (_activeSince is not null)
                 return;
-            _activeSince = context.Clock.GetTimestamp();
+            _activeSince = _confirmedAt;
             Active.Increment();
         }
         context.Log.Info("peer became active", ("peer-id", _peer));
@@ -40,11 +42,16 @@ internal sealed class PeerStatus(ulong peerId, NetworkContext context)
     /// <inheritdoc cref="Deactivate(string, string, Exception)"/>
     public void Deactivate(string action, string on, string reason) => Deactivate(action, on, reason, cure: null);
 
-    private void Deactivate(string action, string on, string reason, string? cure)
+    /// <summary>Reports a failed post, unless the member has connected since it began. Its new streams would not report it as active a
+    /// second time.</summary>
+    public void PostFailed(long began, Exception problem) =>
+        Deactivate("write", "pipeline", PeerFailure.Describe(problem), PeerFailure.Cure(problem), began);
+
+    private void Deactivate(string action, string on, string reason, string? cure, long began = long.MaxValue)
     {
         lock (_lock)
         {
-            if (_activeSince is null)
+            if (_activeSince is null || _confirmedAt > began)
                 return;
             _activeSince = null;
             Active.Decrement();

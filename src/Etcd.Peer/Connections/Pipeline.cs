@@ -94,7 +94,7 @@ internal sealed class Pipeline
                 return;
             _urls.Unreachable(url);
             _pace.Failed(began);
-            _status.Deactivate("write", "pipeline", e);
+            _status.PostFailed(began, e);
             Lose();
             if (e is not (HttpRequestException or IOException or OperationCanceledException))
                 _context.Log.Error("posting a message failed", ("remote-peer-id", _peer), LogField.Error(e));

@@ -387,7 +387,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public AppendTraffic AppendTraffic { get; }
 
-    public ulong CommittedIndex => _view.CommittedIndex;
+    /// <remarks>An entry may be applied and acknowledged before the member loop has published its commit.</remarks>
+    public ulong CommittedIndex => Math.Max(_view.CommittedIndex, _applied.Index);
 
     public ulong AppliedIndex => _applied.Index;
 

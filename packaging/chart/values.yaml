@@ -91,7 +91,7 @@ separateCopy: false
 storage:
   # The write-ahead log alone takes about 450Mi. For a later change, see "Enlarge the volumes".
   size: 10Gi
-  # By default the cluster's.
+  # By default the cluster's. "" or "-" means none.
   className: null
 
 # A member plans its memory from the limit (docs/deploy/sizing.md).

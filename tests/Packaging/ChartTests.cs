@@ -18,6 +18,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
 
     [Theory]
     [InlineData("replicas=3")]
+    [InlineData("podAnnotations=null,clients=null,storage.className=-")]
     [InlineData("replicas=0,recover=etcd-0,separateCopy=true")]
     [InlineData("restore.from=s3://backups/etcd,restore.rev=6000000177,restore.timeline=2")]
     [InlineData("flags.client-cert-auth=true,flags.enable-v2=false,flags.listen-metrics-urls=http://[::]:2381,flags.name=null")]

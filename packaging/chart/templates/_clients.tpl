@@ -1,7 +1,9 @@
 {{/* The clients of the values and that of helm test, as JSON. Only a client in another namespace has the field "namespace". */}}
 {{- define "etcd.clients" -}}
-{{- if hasKey .Values.clients "root" }}{{ fail "a client cannot be called root: write clients.admin.roles={root}" }}{{ end }}
-{{- $clients := merge (dict "helm-test" (dict "prefixes" (list "/helm-test/"))) (deepCopy .Values.clients) }}
+{{- if hasKey (.Values.clients | default dict) "root" }}
+{{- fail "a client cannot be called root: write clients.admin.roles={root}" }}
+{{- end }}
+{{- $clients := merge (dict "helm-test" (dict "prefixes" (list "/helm-test/"))) (deepCopy (.Values.clients | default dict)) }}
 {{- range $clients }}
 {{- if eq (.namespace | default $.Release.Namespace) $.Release.Namespace }}{{ $_ := unset . "namespace" }}{{ end }}
 {{- end }}

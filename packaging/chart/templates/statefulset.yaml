@@ -37,7 +37,8 @@ spec:
       labels:
         {{- include "etcd.labels" (list . .Values.podLabels) | nindent 8 }}
       annotations:
-        {{- merge (deepCopy .Values.podAnnotations) (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") | toYaml | nindent 8 }}
+        {{- $scraping := dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381" }}
+        {{- merge (deepCopy (.Values.podAnnotations | default dict)) $scraping | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "etcd.serviceAccount" . }}
       {{- if (.Values.serviceAccount).name }}
@@ -166,7 +167,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: {{ .Values.storage.size }}}}
         {{- if not (kindIs "invalid" .Values.storage.className) }}
-        storageClassName: {{ quote .Values.storage.className }}
+        storageClassName: {{ .Values.storage.className | trimSuffix "-" | quote }}
         {{- end }}
 {{- if gt $replicas 1 }}
 ---

@@ -154,7 +154,8 @@ public sealed class SecurityTests
     public void Fix_Setting_IsACommandOnlyWhereTheVariableWouldCount()
     {
         Assert.Equal(
-            "mkdir -p /etc/etcd && printf '%s\\n' '' ETCD_AUTO_TLS=false >>/etc/etcd/etcd.conf && systemctl restart etcd",
+            "mkdir -p /etc/etcd && (umask 077 && printf '%s\\n' '' ETCD_AUTO_TLS=false >>/etc/etcd/etcd.conf) && etcd check "
+                + "&& systemctl restart etcd",
             FixOf(static _ => { }).Command);
         const string InTurn = "; restart one member at a time, when `etcdctl member ok-to-stop NAME` allows it";
         Assert.Equal(

@@ -34,12 +34,12 @@ internal static class Fixes
         }
         if (process is not { IsPackagedService: true } || settings.Any(setting => process.Flags.Contains(setting.Flag)))
             return Local($"{then}restart the member with {flags}", prepare);
-        // The empty line is for a file without a final line break.
+        // The empty line is for a file without a final line break. A new file is private, because a bucket's secret may follow.
         string lines = string.Join(' ', settings.Select(static setting => $"{setting.Variable}={setting.ShellValue}"));
         return Local(
             $"set {flags}",
-            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"printf '%s\\n' '' {lines} >>{ServiceSettings}",
-                "systemctl restart etcd"]);
+            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"(umask 077 && printf '%s\\n' '' {lines} >>{ServiceSettings})",
+                "etcd check", "systemctl restart etcd"]);
     }
 
     /// <summary>Certificates for every member. No single command can move a running cluster to them.</summary>

@@ -17,7 +17,7 @@ internal static class UnfinishedChanges
             new HealthProblem(HealthLevel.Warning, "runs with the private recovery key")
             {
                 Fix = "when the status says done, remove it from --encryption-key, restart the member, and take the file offline. "
-                + "Keep it: the backups of a lost key need it until --archive-retention has passed",
+                    + "Keep it: the backups of a lost key need it until --archive-retention has passed",
                 Etcdctl = ["encryption", "status"],
             },
         ]);

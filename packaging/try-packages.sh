@@ -96,8 +96,8 @@ drop_ins() {
   check 'which keeps its owner and mode' '^etcd 750' inside stat -c '%U %a' /var/lib/etcd
   check 'passes the check' 'Found no problem' inside etcd check
   inside rm /etc/systemd/system/etcd.service.d/00-former-rights.conf
-  inside sh -c 'echo StateDirectory= >>/etc/systemd/system/etcd.service.d/override.conf; chmod 755 /var/lib/etcd'
   check 'and fails it without its capabilities' 'cannot access data directory' inside etcd check
+  check 'which changes no owner' '^etcd 750' inside stat -c '%U %a' /var/lib/etcd
   halt
 }
 

@@ -63,8 +63,7 @@ public sealed partial record ServiceUnit(
             Group = All("Group").LastOrDefault(""),
             SupplementaryGroups = [.. All("SupplementaryGroups").SelectMany(Words)],
             Sandbox = new UnitSandbox(All),
-            ExecutionSettings = isTiedToUnit ? null
-                : [.. from key in settings.Keys where ExecutionKey().IsMatch(key) from value in All(key) select $"{key}={value}"],
+            ExecutionSettings = isTiedToUnit ? null : [.. settings.Keys.SelectMany(key => ExecutionSetting.Copy(key, All(key)))],
         };
     }
 
@@ -126,12 +125,6 @@ public sealed partial record ServiceUnit(
 
     [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Quoted();
-
-    [GeneratedRegex(
-        "^(User|Group|SupplementaryGroups|UMask|NoNewPrivileges|TemporaryFileSystem|(Protect|Private|Restrict|SystemCall|Device).*)$"
-            + "|Environment|Capabilit|Credential|Paths$|Director(y|yMode|ies)$",
-        RegexOptions.ExplicitCapture, MatchMilliseconds)]
-    private static partial Regex ExecutionKey();
 
     [GeneratedRegex("%.", RegexOptions.None, MatchMilliseconds)]
     private static partial Regex Specifier();

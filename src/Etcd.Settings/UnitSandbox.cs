@@ -5,12 +5,6 @@ public sealed class UnitSandbox
 {
     private static readonly string[] s_homes = ["/home", "/root", "/run/user"];
 
-    private static readonly (string Key, string Parent)[] s_ownFolders =
-    [
-        ("StateDirectory", "/var/lib"), ("LogsDirectory", "/var/log"), ("CacheDirectory", "/var/cache"), ("RuntimeDirectory", "/run"),
-        ("ConfigurationDirectory", "/etc"),
-    ];
-
     private readonly string[] _hidden, _bound, _readOnly, _writable;
 
     /// <param name="valuesOf">Returns all values of a setting of the unit.</param>
@@ -35,9 +29,19 @@ public sealed class UnitSandbox
         _writable =
         [
             "/dev", "/proc", .. PathsOf("ReadWritePaths", "ReadWriteDirectories", "BindPaths"),
-            .. s_ownFolders.SelectMany(kind => PathsOf(kind.Key).Select(name => $"{kind.Parent}/{name}")),
+            .. OwnFolders.SelectMany(kind => PathsOf(kind.Key).Select(name => $"{kind.Value}/{name}")),
         ];
     }
+
+    /// <summary>The settings that make systemd create a folder for the unit, and where.</summary>
+    internal static IReadOnlyDictionary<string, string> OwnFolders { get; } = new Dictionary<string, string>
+    {
+        ["StateDirectory"] = "/var/lib",
+        ["LogsDirectory"] = "/var/log",
+        ["CacheDirectory"] = "/var/cache",
+        ["RuntimeDirectory"] = "/run",
+        ["ConfigurationDirectory"] = "/etc",
+    };
 
     /// <param name="path">Absolute.</param>
     public bool Hides(string path) => LongestAbove(path, _hidden) > LongestAbove(path, _bound);

@@ -35,14 +35,13 @@ internal static class ServiceTrial
         IEnumerable<string> words =
         [
             "--quiet", "--pipe", "--wait", "--collect", $"--unit={name}", .. settings.Select(static setting => $"--property={setting}"),
-            // The running member uses that directory, and systemd would delete it after the trial.
-            "--property=RuntimeDirectoryPreserve=yes",
             "--", .. CommandFor(service).Select(static word => word.Replace("$", "$$", StringComparison.Ordinal)),
         ];
         var start = new ProcessStartInfo(SystemdRun, words.Select(word => word.Replace("%d/", credentials, StringComparison.Ordinal)))
         {
             RedirectStandardInput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
         };
         (string output, int exitCode) = await RunAsync(start, cancellationToken);
         if (!s_setupFailures.TryGetValue(exitCode, out string? part))

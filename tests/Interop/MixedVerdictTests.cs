@@ -79,6 +79,22 @@ public sealed class MixedVerdictTests
         }
     }
 
+    [Fact]
+    public async Task Write_UnderACorruptAlarmAfterAnotherWasCleared_IsAppliedNowhere()
+    {
+        using ProcessCluster cluster = StartMixed();
+        async Task ChangeAsync(string action, string alarm) => Assert.True(
+            await IsAcceptedAsync(cluster.Members[0], "maintenance/alarm", $$"""{"action":"{{action}}","alarm":"{{alarm}}"}"""));
+        await ChangeAsync("ACTIVATE", "NOSPACE");
+        await ChangeAsync("ACTIVATE", "CORRUPT");
+        await ChangeAsync("DEACTIVATE", "NOSPACE");
+
+        Assert.False(await IsAcceptedAsync(cluster.Members[0], "kv/put", """{"key":"Yg=="}"""));
+
+        await ChangeAsync("DEACTIVATE", "CORRUPT");
+        Assert.All(cluster.Members, static member => Assert.Equal("", member.Ctl.Run("get", "b")));
+    }
+
     /// <summary>The user has an empty password, and a second permission that lies inside the reversed range.</summary>
     [Fact]
     public async Task Transaction_OfAUserWithAReversedRange_IsAppliedEverywhere()

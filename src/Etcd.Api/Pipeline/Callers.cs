@@ -4,6 +4,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.Store.Membership;
 
 namespace Etcd.Api.Pipeline;
 
@@ -74,6 +75,11 @@ public sealed class Callers(IMember member)
 
     private ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, Identity identity)
     {
+        // Go's 3.4 and 3.5 forget a CORRUPT alarm when another one is cleared, and would apply what this member rejects.
+        bool changesKeys = kind is RequestKind.Put or RequestKind.DeleteRange or RequestKind.Txn or RequestKind.Compaction
+            or RequestKind.LeaseGrant or RequestKind.LeaseRevoke;
+        if (changesKeys && member.Alarms.HasCorrupt && member.MayHaveGoBefore(ClusterVersion.V36))
+            return new(ApplyResult.Refused(EtcdError.Corrupt));
         // Members of older versions overlook parts of a transaction (see KeyPermissions): an entry that some apply and others refuse
         // would make them differ, so it must not get into the log (docs/formats/peer.md#mixed-versions).
         AuthView view = member.Auth.Current;

@@ -24,7 +24,8 @@ internal static class MemberChoice
         if (Has(voters, member))
         {
             // By URLs alone: `etcd join` lists a member that has not started yet under its id.
-            if (listed is null || listed.PeerUrlsByName.Values.All(urls => old.Any(each => each.IsStarted && urls.All(each.PeerUrls.Contains))))
+            bool IsInBackup(IEnumerable<string> urls) => old.Any(each => each.IsStarted && urls.All(each.PeerUrls.Contains));
+            if (listed is null || listed.PeerUrlsByName.Values.All(IsInBackup))
                 return voters;
             throw new OfflineException(
                 $"the initial-cluster of {member.Origin} names members that the backup does not have",

@@ -226,7 +226,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(
             new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));
-        Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
+        Tokens = tokens.CreateDirectory(
+            new AppliedLogins(() => _rooms.Auth.Current.Revision, () => _applied.Index, ReadBarrierAsync, options.RequestTimeout));
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(

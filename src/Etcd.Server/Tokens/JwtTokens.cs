@@ -33,7 +33,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
 
     public override EtcdError? WhyNobodyCanLogIn => key.CanSign ? null : EtcdError.VerifyOnlyKey;
 
-    public override ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience) => this;
+    public override ITokenDirectory CreateDirectory(AppliedLogins logins) => this;
 
     public override string Sign(string userName, ulong authRevision)
     {

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Etcd.Cryptography;
 using Etcd.Protocol.Errors;
-using Etcd.Store.Auth;
 
 namespace Etcd.Server.Tokens;
 
@@ -38,8 +37,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
     /// <summary>A token as Go's etcd spells it from 3.5 on, with the index of the entry before the login.</summary>
     public static string AsGoSpellsIt(string token) => WithIndex(token, IndexOf(token) - 1);
 
-    public override ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience) =>
-        new TokenDirectory(this, auth, appliedIndex, clock, patience);
+    public override ITokenDirectory CreateDirectory(AppliedLogins logins) => new TokenDirectory(this, logins, clock);
 
     public override EtcdError? Assign(string userName, string simpleToken, ulong index, ulong authRevision, out string token)
     {

@@ -1,33 +1,49 @@
+using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
 
 namespace Etcd.Server.Tokens;
 
+/// <summary>What a look-up of a token needs to know of its member.</summary>
+/// <param name="AuthRevision">Of the users and roles in force.</param>
+/// <param name="ReadBarrier">Waits until this member has applied all that is committed.</param>
+/// <param name="Patience">How long a look-up waits for the index that a token names.</param>
+internal sealed record AppliedLogins(
+    Func<ulong> AuthRevision, Func<ulong> AppliedIndex, Func<CancellationToken, ValueTask> ReadBarrier, TimeSpan Patience);
+
 /// <summary>Looks simple tokens up for the API. Such a token names the log index of its login, so that it works on every member as
 /// soon as that entry is applied there.</summary>
-internal sealed class TokenDirectory(SimpleTokens tokens, Func<AuthView> auth, Func<ulong> appliedIndex, TimeProvider clock, TimeSpan patience) : ITokenDirectory
+internal sealed class TokenDirectory(SimpleTokens tokens, AppliedLogins logins, TimeProvider clock) : ITokenDirectory
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(10);
 
-    public ValueTask<Identity?> FindAsync(string token, CancellationToken cancellationToken)
-    {
-        // A token that is known here comes from a login that was applied here.
-        if (tokens.FindInEitherSpelling(token) is { } user)
-            return new ValueTask<Identity?>(new Identity(user, auth().Revision));
-        if (SimpleTokens.IndexOf(token) is not { } index || appliedIndex() >= index)
-            return new ValueTask<Identity?>((Identity?)null);
-        return WaitAsync(token, index, cancellationToken);
-    }
+    public ValueTask<Identity?> FindAsync(string token, CancellationToken cancellationToken) =>
+        Find(token) is { } known ? new(known) : WaitAsync(token, cancellationToken);
 
-    private async ValueTask<Identity?> WaitAsync(string token, ulong index, CancellationToken cancellationToken)
+    private Identity? Find(string token) =>
+        tokens.FindInEitherSpelling(token) is { } user ? new Identity(user, logins.AuthRevision()) : null;
+
+    private async ValueTask<Identity?> WaitAsync(string token, CancellationToken cancellationToken)
     {
+        if (SimpleTokens.IndexOf(token) is not { } index)
+            return null;
         long asked = clock.GetTimestamp();
-        while (appliedIndex() < index)
+        while (logins.AppliedIndex() < index)
         {
             // An invented index must not make the caller wait for ever.
-            if (clock.GetElapsedTime(asked) > patience)
+            if (clock.GetElapsedTime(asked) > logins.Patience)
                 return null;
             await Task.Delay(s_pollInterval, clock, cancellationToken);
         }
-        return tokens.FindInEitherSpelling(token) is { } user ? new Identity(user, auth().Revision) : null;
+        try
+        {
+            // In Go's spelling, the login is the next entry.
+            if (logins.AppliedIndex() == index && Find(token) is null)
+                await logins.ReadBarrier(cancellationToken);
+        }
+        catch (EtcdException)
+        {
+            // Without a quorum, the logins that were applied here decide.
+        }
+        return Find(token);
     }
 }

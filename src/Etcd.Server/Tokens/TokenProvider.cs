@@ -32,10 +32,7 @@ internal abstract class TokenProvider : IAuthTokens
     }
 
     /// <summary>What the API asks.</summary>
-    /// <param name="auth">Users and rights now in force.</param>
-    /// <param name="appliedIndex">Index of the last log entry applied here.</param>
-    /// <param name="patience">How long a look-up waits for the login that a token comes from.</param>
-    public abstract ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience);
+    public abstract ITokenDirectory CreateDirectory(AppliedLogins logins);
 
     /// <summary>Why nobody can log in here at all; null if they can.</summary>
     public virtual EtcdError? WhyNobodyCanLogIn => null;
@@ -102,7 +99,7 @@ internal abstract class TokenProvider : IAuthTokens
 
         public override EtcdError WhyNobodyCanLogIn => EtcdError.AuthFailed;
 
-        public override ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience) => this;
+        public override ITokenDirectory CreateDirectory(AppliedLogins logins) => this;
 
         public ValueTask<Identity?> FindAsync(string token, CancellationToken cancellationToken) => new((Identity?)null);
     }

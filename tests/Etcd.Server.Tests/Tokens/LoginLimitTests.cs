@@ -13,7 +13,8 @@ public sealed class LoginLimitTests
     {
         var clock = new ManualClock();
         var tokens = new SimpleTokens(clock, TimeSpan.FromMinutes(5));
-        var directory = new TokenDirectory(tokens, auth: null!, appliedIndex: static () => 7, clock, patience: TimeSpan.FromSeconds(5));
+        var logins = new AppliedLogins(static () => 1, AppliedIndex: static () => 7, static _ => default, TimeSpan.FromSeconds(5));
+        var directory = new TokenDirectory(tokens, logins, clock);
 
         var finding = directory.FindAsync("abcdefghijklmnop.8", Cancellation).AsTask();
         Assert.False(finding.IsCompleted);

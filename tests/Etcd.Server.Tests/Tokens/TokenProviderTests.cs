@@ -103,7 +103,8 @@ public sealed class TokenProviderTests : IDisposable
     {
         TokenProvider none = Open("");
         Assert.Same(EtcdError.AuthFailed, none.WhyNobodyCanLogIn);
-        Assert.Null(await none.CreateDirectory(static () => throw new InvalidOperationException(), static () => 9, TimeSpan.Zero).FindAsync("a.1", CancellationToken.None));
+        var logins = new AppliedLogins(static () => throw new InvalidOperationException(), static () => 9, static _ => default, default);
+        Assert.Null(await none.CreateDirectory(logins).FindAsync("a.1", CancellationToken.None));
     }
 
     private TokenProvider Open(string specification) => TokenProvider.Open(

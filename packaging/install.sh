@@ -48,8 +48,11 @@ is_replaceable() {
 }
 
 # The operator's unit is never overwritten, removed or hidden.
-own_unit=$(present_unit) skipped=''
-if [ -n "$own_unit" ] && is_replaceable "$own_unit"; then own_unit=''; fi
+own_unit=$(present_unit) skipped='' takes_over=''
+if [ -n "$own_unit" ] && is_replaceable "$own_unit"; then
+  own_unit=''
+  case $(id -u):$prefix in 0:/usr | 0:/usr/local) [ -e "$prefix/lib/etcd/check-data" ] || takes_over=1 ;; esac
+fi
 if [ -f "$unit" ]; then
   is_replaceable "$unit" || skipped=lib/systemd/system/etcd.service
 else
@@ -114,12 +117,12 @@ if [ -n "$own_unit" ]; then
   echo "The etcd service keeps your unit, $own_unit. Point its ExecStart= at $prefix/bin/etcd, and then:"
   echo "  systemctl daemon-reload && systemctl restart etcd"
 elif command -v systemctl >/dev/null; then
+  # Our unit replaces a package's at the next boot, whether or not anybody has read this output.
+  "$prefix/lib/etcd/check-data" ${takes_over:+--take-over} || exit 0
   if [ "$(systemctl is-active etcd 2>/dev/null)" = active ]; then
-    "$prefix/lib/etcd/check-data" || exit 0
     "$prefix/lib/etcd/check-restart" "$prefix/bin/etcd" || exit 0
     echo "The etcd service runs on with the program that it has. Exchange it: systemctl daemon-reload && systemctl restart etcd"
   else
-    "$prefix/lib/etcd/check-data" || exit 0
     echo "Run it as a service (as root):"
     getent passwd etcd >/dev/null || echo "  useradd --system --home-dir /var/lib/etcd --shell /usr/sbin/nologin etcd"
     echo "  $enable"

@@ -165,7 +165,9 @@ tarball_and_back() {
   say "A machine that goes from Debian's etcd to the tarball and back"; boot back
   cp "$packages"/etcd-*-"$(dpkg --print-architecture)".tar.gz "$machine/debs/etcd.tar.gz"
   install ./etcd-server.deb ./etcd-client.deb >/dev/null; inside etcdctl put hello world >/dev/null
+  inside sh -c 'chgrp backup /var/lib/etcd && chmod 750 /var/lib/etcd'
   inside sh -c 'cd /debs && tar -xzf etcd.tar.gz && etcd-*/install.sh && systemctl daemon-reload && systemctl restart etcd' >/dev/null
+  check 'the data keeps its group and mode' '^backup 750' inside stat -c '%G %a' /var/lib/etcd
   check 'ours runs' '"etcdserver":"3.7' inside curl -s 127.0.0.1:2379/version
   inside systemctl daemon-reload; sleep 70
   check 'and feeds the watchdog' '^NRestarts=0' inside systemctl show -p NRestarts etcd

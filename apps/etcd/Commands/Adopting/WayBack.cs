@@ -67,7 +67,7 @@ internal static class WayBack
         (TransportSecurity client, TransportSecurity peer) = (member.Options.ClientTls, member.Options.PeerTls);
         throw new BootException(
             $"the member cannot go back to {Named("cert-file")}: {problem}",
-            $"give it the managed files, and repeat this command: "
+            "give it the managed files, and repeat this command: "
                 + $"{SettingsOf(member, client, "")} {SettingsOf(member, peer, "peer-")}");
     }
 

@@ -25,6 +25,6 @@ public sealed record EncryptionProblem(string Message, string Fix)
 
     public bool PreventsStart => Cause is not null;
 
-    /// <summary>It ends by itself when the database has the current key, so the member counts as rewriting.</summary>
+    /// <summary>It ends by itself when the database has the current key.</summary>
     public bool EndsWithRewrite { get; init; }
 }

@@ -14,9 +14,13 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
     /// <summary>What keeps them from being replaced.</summary>
     public EncryptionProblem? Problem { get; private set; }
 
+    /// <summary>Whether a step for this key has had a <see cref="Problem"/>. That one is null during each retry.</summary>
+    public bool HasFailed { get; private set; }
+
     /// <summary>For a new key.</summary>
     public void BeginAgain()
     {
+        HasFailed = false;
         snapshot.Reset();
         Retry();
     }
@@ -47,6 +51,7 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         {
             Problem = new($"cannot replace an old file: {failure.Message}", "check the data directory's disk and permissions");
         }
+        HasFailed |= Problem is not null;
     }
 
     private EncryptionProblem? KeptDataProblem() => Outdated is [{ Kind: FileKind.KeptForOperator, Path: var path }, ..]

@@ -44,7 +44,8 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend, P
         }
         catch (KeyException failure) when (failure.Error != KeyError.Unavailable)
         {
-            const string Fix = "do not restart the member before `etcdctl encryption status --wait` says that it is done";
+            const string Fix =
+                "do not restart the member before `etcdctl encryption status` says done; `etcdctl doctor` shows what delays that";
             return Describe(failure, Fix) with { EndsWithRewrite = true };
         }
     }

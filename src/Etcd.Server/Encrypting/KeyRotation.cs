@@ -73,6 +73,9 @@ internal sealed class KeyRotation : IDisposable
     /// <inheritdoc cref="FileRewrite.Problem"/>
     public EncryptionProblem? RewriteProblem => _files.Problem;
 
+    /// <summary>The <see cref="KeyProblem"/>, unless a rewrite that is going well will end it.</summary>
+    private EncryptionProblem? LastingKeyProblem => _keyProblem is { EndsWithRewrite: true } && !_files.HasFailed ? null : _keyProblem;
+
     /// <summary>As <see cref="CheckKeyAsync"/>, unless the key was checked a moment ago.</summary>
     public Task RefreshKeyAsync() =>
         _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) < HealthChecks.RefreshPause ? Task.CompletedTask : CheckKeyAsync();
@@ -181,7 +184,7 @@ internal sealed class KeyRotation : IDisposable
         _files.Advance(key, _stopping);
         if (_keyProblem is { EndsWithRewrite: true } && _backend.Key == key)
             _keyProblem = null;
-        if (_keyProblem is not { EndsWithRewrite: false })
+        if (LastingKeyProblem is null)
             Report(_status.Problem, _files.Problem);
         _status = Describe();
         Volatile.Write(ref _lookedAt, _clock.GetTimestamp());
@@ -201,5 +204,5 @@ internal sealed class KeyRotation : IDisposable
         _keys.Current!.Envelope, _keys.Location!,
         [.. _files.Outdated.Where(static file => file.IsPlain).Select(static file => file.Path)],
         [.. _files.Outdated.Where(static file => !file.IsPlain).Select(static file => file.Path)],
-        ArchiveHasPlainData: false, _keyProblem is { EndsWithRewrite: false } lasting ? lasting : _files.Problem);
+        ArchiveHasPlainData: false, LastingKeyProblem ?? _files.Problem);
 }

@@ -99,10 +99,10 @@ public sealed class ClusterCapabilitiesTests : IDisposable
     [Fact]
     public async Task Member_ThatWasAskedBeforeItListened_IsAskedAgainSoon()
     {
-        (_peer.Version, _network.LeaseClock) = (null, TimeSpan.FromMilliseconds(10));
+        (_peer.Version, _network.Uptime) = (null, TimeSpan.FromMilliseconds(10));
         await _capabilities.RefreshAsync(CancellationToken.None);
         _clock.Advance(TimeSpan.FromMilliseconds(100));
-        (_peer.Version, _network.LeaseClock) = ("3.7.1", TimeSpan.FromMilliseconds(110));
+        (_peer.Version, _network.Uptime) = ("3.7.1", TimeSpan.FromMilliseconds(110));
 
         await _capabilities.RefreshAsync(CancellationToken.None);
 
@@ -137,7 +137,7 @@ public sealed class ClusterCapabilitiesTests : IDisposable
     private void Restart(string goVersion)
     {
         _clock.Advance(TimeSpan.FromSeconds(2));
-        (_peer.Version, _peer.Features, _network.LeaseClock) = (goVersion, null, TimeSpan.FromSeconds(1));
+        (_peer.Version, _peer.Features, _network.Uptime) = (goVersion, null, TimeSpan.FromSeconds(1));
     }
 
     private void Add(ulong id)

@@ -34,12 +34,12 @@ internal sealed class SentMessages : IPeerNetwork
     {
     }
 
-    /// <summary>The others that answer; they have done so for <see cref="LeaseClock"/>.</summary>
+    /// <summary>The others that answer; they have done so for <see cref="Uptime"/>.</summary>
     public HashSet<ulong> Connected { get; } = [];
 
-    public TimeSpan LeaseClock { get; set; } = TimeSpan.FromMinutes(1);
+    public TimeSpan Uptime { get; set; } = TimeSpan.FromMinutes(1);
 
-    public TimeSpan? ConnectedFor(ulong memberId) => Connected.Contains(memberId) ? LeaseClock : null;
+    public TimeSpan? ConnectedFor(ulong memberId) => Connected.Contains(memberId) ? Uptime : null;
 
     public IReadOnlyList<string> UrlsOf(ulong memberId) => [];
 

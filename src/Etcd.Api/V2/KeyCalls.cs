@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Foundation;
 using Etcd.GoText;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;

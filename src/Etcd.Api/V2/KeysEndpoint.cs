@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Foundation;
 using Etcd.Grpc.Server;
 using Etcd.Http;
 using Etcd.Protocol.Rpc;

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
 using Etcd.Audit.Records;
+using Etcd.Foundation;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;

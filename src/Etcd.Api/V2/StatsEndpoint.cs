@@ -95,5 +95,5 @@ internal sealed class StatsEndpoint(IMember member, TimeProvider clock)
     // Year 1 is Go's "never".
     private static string TimeText(DateTimeOffset moment) => moment == DateTimeOffset.MinValue
         ? "0001-01-01T00:00:00Z"
-        : GoTime.Format((moment - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick);
+        : GoTime.Format(moment.ToUnixNanoseconds());
 }

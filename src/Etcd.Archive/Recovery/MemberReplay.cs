@@ -30,7 +30,7 @@ public sealed class MemberReplay(IFileSystem files, string databasePath, Keyring
         {
             foreach (Entry entry in entries.Where(entry => entry.Index > state.Index))
                 state.Additions.Read(entry);
-            long now = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+            long now = clock.UnixNanoseconds();
             foreach (Entry entry in entries)
             {
                 cancellationToken.ThrowIfCancellationRequested();

@@ -167,7 +167,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
         SegmentHeader header = segment.Header;
         string name = _reader.Names.Segment(header.Sequence);
         Guard.Admit(name, segment);
-        long unixNanoseconds = (header.Mark.Time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        long unixNanoseconds = header.Mark.Time.ToUnixNanoseconds();
         byte[] buffer = []; // A new one each time, because the stores keep slices of it.
         try
         {

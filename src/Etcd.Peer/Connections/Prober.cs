@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.GoText;
 using Etcd.Peer.Dialling;
@@ -76,7 +77,7 @@ internal sealed class Prober(ulong peerId, UrlPicker urls, NetworkContext contex
         {
             throw new JsonException("the answer does not tell the time");
         }
-        long ours = (context.Clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+        long ours = context.Clock.UnixNanoseconds();
         if (ClockDrift.Find(TimeSpan.FromTicks((ours - theirs) / 100), roundTrip) is { } drift && _drift.TryPass(out _))
         {
             context.Log.Warn(

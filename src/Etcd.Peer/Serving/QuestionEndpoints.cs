@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Etcd.Foundation;
 using Etcd.Foundation.Threading;
 using Etcd.GoText;
 using Etcd.Http;
@@ -29,7 +30,7 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
 
     public Task ProbeAsync(HttpContext http)
     {
-        long now = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * 100;
+        long now = clock.UnixNanoseconds();
         return PlainReply.TextAsync(http, $$"""{"OK":true,"Now":"{{GoTime.Format(now)}}"}""" + "\n");
     }
 

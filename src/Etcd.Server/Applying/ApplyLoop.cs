@@ -95,7 +95,7 @@ internal sealed class ApplyLoop(
 
     private ulong ApplyAll(IReadOnlyList<Entry> entries, ulong last)
     {
-        long unixNanoseconds = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        long unixNanoseconds = clock.UnixNanoseconds();
         TimeSpan now = leaseClock.Now;
         times.Requests.Begin();
         for (int i = 0; i < entries.Count; i++)

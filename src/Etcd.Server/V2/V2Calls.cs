@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
@@ -20,8 +21,6 @@ internal sealed class V2Calls(
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
 
-    private long UnixNanoseconds => (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
-
     /// <summary>See <see cref="IMember.ProposeV2Async"/>.</summary>
     public async ValueTask<V2Result> ProposeAsync(Request request, IRequestSource? source, CancellationToken cancellationToken)
     {
@@ -29,7 +28,7 @@ internal sealed class V2Calls(
         if (request.Method == "QGET" && !store.HasUserData)
         {
             await barrier.WaitAsync(cancellationToken);
-            return store.Get(request.Path, request.Recursive, UnixNanoseconds);
+            return store.Get(request.Path, request.Recursive, clock.UnixNanoseconds());
         }
         if (await capabilities.FindObstacleAsync(Feature.V2, cancellationToken) is { } obstacle)
             throw new EtcdException(EtcdError.V2NotUnderstood(obstacle.Member.Name, obstacle.Version!));
@@ -53,7 +52,7 @@ internal sealed class V2Calls(
             return;
         if (await capabilities.FindObstacleAsync(Feature.V2, term.Cancellation) is not null)
             return; // Expired keys stay until the member that cannot apply v2 requests is gone.
-        byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = UnixNanoseconds }, ids.Next());
+        byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = clock.UnixNanoseconds() }, ids.Next());
         inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(RequestId: 0, data), term.Number));
     }
 }

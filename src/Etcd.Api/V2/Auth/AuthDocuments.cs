@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.V2;

@@ -4,6 +4,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Server;
+using Etcd.Server.Boot;
 
 namespace Etcd.Hosting;
 
@@ -12,7 +13,7 @@ internal static class StartReport
 {
     public static void Write(ServerOptions options, MemberOptions member, Logger log)
     {
-        bool isInitialized = Member.HasBegun(RealFileSystem.Instance, member);
+        bool isInitialized = Preflight.HasBegun(RealFileSystem.Instance, member);
         log.For("hosting").Info(
             "starting an etcd server",
             ("etcd-version", MemberOptions.ServerVersion),

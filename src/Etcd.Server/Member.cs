@@ -47,7 +47,6 @@ using Etcd.Store.Lease;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 using Etcd.Store.V2;
-using Etcd.Wal;
 using LeaseStatus = Etcd.Store.Lease.LeaseStatus;
 
 namespace Etcd.Server;
@@ -324,31 +323,6 @@ public sealed class Member : IMember, IAsyncDisposable
         return member;
     }
 
-    /// <summary>Whether this data directory belongs to a member already. Settings that count only at the first start are ignored then.</summary>
-    public static bool HasBegun(IFileSystem files, MemberOptions options)
-    {
-        try
-        {
-            return WriteAheadLog.Exists(files, options.LogDirectory);
-        }
-        catch (UnauthorizedAccessException)
-        {
-            return true; // The start says whose the folder is.
-        }
-    }
-
-    /// <summary>Whether there is a log, or a database with applied entries. What cannot be read counts as data.</summary>
-    public static bool HasData(IFileSystem files, MemberOptions options) =>
-        HasBegun(files, options) || StartSurvey.HasRemains(files, options);
-
-    /// <summary>Checks, as a start does, that this user may use the data directory and its files. It changes nothing.</summary>
-    /// <exception cref="BootException">It may not.</exception>
-    public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.Check(files, options, Logger.None);
-
-    /// <summary>Checks, as a first start does, that <c>--initial-cluster</c> is well formed and names this member.</summary>
-    /// <exception cref="BootException">It does not.</exception>
-    public static void CheckInitialCluster(MemberOptions options) => NewMember.Parse(options.InitialCluster, options.Name);
-
     /// <summary>Completes when the member serves every call; fails if the member stops before.</summary>
     public Task Ready { get; private set; } = Task.CompletedTask;
 
@@ -485,6 +459,8 @@ public sealed class Member : IMember, IAsyncDisposable
         while (id == 0);
         return id;
     }
+
+    public bool HasGoMember => _capabilities.HasGoMember;
 
     public bool MayHaveGoBefore(ClusterVersion release) => _capabilities.MayHaveGoBefore(release);
 

@@ -11,7 +11,6 @@ using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
-using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Encrypting;
 using Etcd.Server.Tokens;
@@ -70,11 +69,11 @@ internal static class StartCheck
 
     private static void CheckData(ServerOptions options)
     {
-        Member.CheckAccess(RealFileSystem.Instance, options.Member);
+        Preflight.CheckAccess(RealFileSystem.Instance, options.Member);
         bool usesInitialCluster = options.Given.ContainsKey(MemberSettings.InitialCluster) && options.InitialCluster.Length > 0
-            && options.Given.GetValueOrDefault("proxy", "off") == "off" && !Member.HasBegun(RealFileSystem.Instance, options.Member);
+            && options.Given.GetValueOrDefault("proxy", "off") == "off" && !Preflight.HasBegun(RealFileSystem.Instance, options.Member);
         if (usesInitialCluster)
-            Member.CheckInitialCluster(options.Member);
+            Preflight.CheckInitialCluster(options.Member);
     }
 
     /// <summary>The flag is meant for one start of a stopped member. On a running one, it was probably forgotten.</summary>

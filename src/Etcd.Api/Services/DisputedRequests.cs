@@ -48,8 +48,7 @@ internal sealed class DisputedRequests(IMember member)
         Permission[] alike = [.. present.Where(each => each.Key == request.Perm.Key)];
         bool takesRight = request.Perm.PermType != Permission.Types.Type.Readwrite
             && alike.Any(each => each.RangeEnd == request.Perm.RangeEnd && each.PermType != request.Perm.PermType);
-        bool mayHaveGo = member.MayHaveGoBefore(ClusterVersion.V37)
-            || member.Cluster.Current.Members.Any(other => member.ConditionOf(other.Id).IsOurs == false);
+        bool mayHaveGo = member.MayHaveGoBefore(ClusterVersion.V37) || member.HasGoMember;
         return alike.Length > 1 && takesRight && mayHaveGo ? s_ambiguousGrant : null;
     }
 }

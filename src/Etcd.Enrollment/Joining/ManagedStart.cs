@@ -46,7 +46,7 @@ internal sealed class ManagedStart(
 
     private MemberOptions StartAs(MemberRecord record)
     {
-        if (record.Stage == MemberStage.Joining && !Member.HasBegun(files, options))
+        if (record.Stage == MemberStage.Joining && !Preflight.HasBegun(files, options))
             Certify(record.Id);
         IEnumerable<string> others = record.Peers.Except(options.PeerUrls).Select((url, i) => $"{options.Name}-peer{i}={url}");
         return options with

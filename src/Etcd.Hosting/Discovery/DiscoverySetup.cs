@@ -22,7 +22,7 @@ internal static class DiscoverySetup
         DiscoverySettings flags = options.Discovery;
         if (flags.Ways == 0)
             return (member, null);
-        if (Member.HasBegun(RealFileSystem.Instance, member))
+        if (Preflight.HasBegun(RealFileSystem.Instance, member))
         {
             log.For("discovery").Info("discovery is ignored: the member knows its cluster", ("data-dir", options.DataDir));
             return (member, null);

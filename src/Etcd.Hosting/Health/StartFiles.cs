@@ -55,8 +55,8 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         try
         {
             ServerOptions next = ReadSettings();
-            Member.CheckAccess(RealFileSystem.Instance, next.Member);
-            if (!File.Exists(next.Member.DatabasePath) || !Member.HasBegun(RealFileSystem.Instance, next.Member)
+            Preflight.CheckAccess(RealFileSystem.Instance, next.Member);
+            if (!File.Exists(next.Member.DatabasePath) || !Preflight.HasBegun(RealFileSystem.Instance, next.Member)
                 || !FoldersOf(next).SequenceEqual(_folders))
             {
                 return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")

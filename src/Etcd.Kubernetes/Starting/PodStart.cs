@@ -44,7 +44,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     {
         foreach (string path in Certificates?.DeleteDamagedKeys() ?? [])
             log.Warn("deleted a damaged key, so that a new one is made", ("path", path));
-        bool hasData = Member.HasData(files, options);
+        bool hasData = Preflight.HasData(files, options);
         loss = hasData ? loss ?? await CheckCasAsync(cancellationToken) : null;
         if (hasData && loss is null)
             return ForRestart;

@@ -103,6 +103,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public bool IsFenced => false;
 
+    public bool HasGoMember => false;
+
     public bool MayHaveGoBefore(ClusterVersion release) => false;
 
     public long MinimumLeaseSeconds => throw NotScripted();

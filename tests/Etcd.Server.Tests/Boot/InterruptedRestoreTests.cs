@@ -14,9 +14,9 @@ public sealed class InterruptedRestoreTests
         Directory.CreateDirectory(folder.Combine(MemberLayout.RestoreDraft));
         var options = new MemberOptions { DataDirectory = folder.Path };
 
-        BootException rejection = Assert.Throws<BootException>(() => Member.CheckAccess(RealFileSystem.Instance, options));
+        BootException rejection = Assert.Throws<BootException>(() => Preflight.CheckAccess(RealFileSystem.Instance, options));
 
         Assert.EndsWith("was interrupted", rejection.Message, StringComparison.Ordinal);
-        Member.CheckAccess(RealFileSystem.Instance, options with { JoinExisting = true });
+        Preflight.CheckAccess(RealFileSystem.Instance, options with { JoinExisting = true });
     }
 }

@@ -1,0 +1,34 @@
+using Etcd.Settings;
+using Etcd.TestKit;
+
+namespace Packaging;
+
+/// <summary>packaging/check-restart, when <c>etcd check</c> cannot try the running service.</summary>
+public sealed class CheckRestartTests : IDisposable
+{
+    private readonly TempDirectory _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Trial_ThatCrashes_PreventsTheRestart() => Assert.Equal(1, ExitCodeAfter("exit 134"));
+
+    [Theory]
+    [InlineData("ExecStart=/usr/bin/podman run etcd", 0)]
+    [InlineData("ExecStart=/usr/bin/etcd\nEnvironmentFile=/nonexistent/etcd.conf", 1)]
+    public void Unit_WithUnknownSettings_RestartsOnlyIfItStartsAnotherProgram(string lines, int exitCode)
+    {
+        string unit = _folder.Combine("etcd.service");
+        File.WriteAllText(unit, $"[Service]\n{lines}\n");
+
+        Assert.Equal(exitCode, ExitCodeAfter(Assert.Throws<SettingsException>(() => ServerLaunch.FromUnit(unit)).Message));
+    }
+
+    private int ExitCodeAfter(string cause)
+    {
+        File.CreateSymbolicLink(_folder.Combine("systemctl"), "/bin/true");
+        File.WriteAllText(_folder.Combine("check"), $"cat <<'END'\ncannot check the service: {cause}\nEND\nexit 1\n");
+        string[] command = [$"PATH={_folder.Path}:/usr/bin:/bin", Path.Combine(Packages.Sources, "check-restart"), "sh"];
+        return RealTool.Run("/usr/bin/env", command, directory: _folder.Path).ExitCode;
+    }
+}

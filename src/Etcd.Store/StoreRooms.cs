@@ -64,7 +64,7 @@ public sealed record StoreRooms(
         if (done.IsConfChange)
             Backend.SetConfState(Cluster.Current.ConfState);
         if (done.Effects.HasFlag(ApplyEffects.ClusterVersionChanged) && Cluster.Current.Version is { } version)
-            StorageVersion.Follow(Backend, version);
+            StorageVersion.Follow(Backend, version, Cluster.Current.Downgrade);
         Backend.EndApply();
         return done;
     }

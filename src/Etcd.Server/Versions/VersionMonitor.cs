@@ -80,17 +80,20 @@ internal sealed class VersionMonitor(
     {
         DowngradeInfo downgrade = cluster.Current.Downgrade;
         if (downgrade.Enabled && ClusterVersion.TryParse(downgrade.TargetVersion, out ClusterVersion target))
-            _beforeDowngrade = new(target with { Minor = target.Minor + 1 });
+            _beforeDowngrade = target < ClusterVersion.V35 ? null : new(target with { Minor = target.Minor + 1 });
     }
 
     /// <summary>The cluster speaks the lower version at once, so that members of that version may take over one by one; when all did,
     /// the job is done.</summary>
     private async Task DowngradeAsync(ClusterVersion target, SurveyResult found, LeaderTerm term)
     {
-        if (cluster.Current.Version is { } current && current > target)
-            await SetAsync(target, found, term);
-        else if (found.IsComplete && found.Highest == target)
+        bool isLowered = cluster.Current.Version <= target;
+        // Etcd 3.4 knows no downgrades, so it would never end one. The snapshot for the lowered version hides both entries from it.
+        bool endsAtOnce = !isLowered && target < ClusterVersion.V35 && found.AllKnowV35 && options.HoldClusterVersion;
+        if (endsAtOnce || (isLowered && found.IsComplete && found.Highest == target))
             Report(await proposals.CancelDowngradeAsync(term), "failed to cancel the finished downgrade");
+        if (!isLowered)
+            await SetAsync(target, found, term);
     }
 
     private async Task SetAsync(ClusterVersion version, SurveyResult found, LeaderTerm term)

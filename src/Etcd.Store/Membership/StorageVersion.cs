@@ -18,10 +18,12 @@ public static class StorageVersion
         backend.Put(Bucket.Meta, s_key, Encoding.ASCII.GetBytes((version with { Patch = 0 }).ToString()));
 
     /// <summary>Inside the entry that decided on a cluster version.</summary>
-    public static void Follow(IBackend backend, ClusterVersion decided)
+    public static void Follow(IBackend backend, ClusterVersion decided, DowngradeInfo downgrade)
     {
         if (decided >= ClusterVersion.V36)
             Write(backend, decided);
+        else if (downgrade.Enabled)
+            backend.Delete(Bucket.Meta, s_key);
     }
 
     private static string Decode(ReadOnlyMemory<byte>? record) => record is { } text ? Encoding.UTF8.GetString(text.Span) : "";

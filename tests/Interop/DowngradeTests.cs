@@ -1,0 +1,41 @@
+using Etcd.TestKit;
+using Interop.Servers;
+
+namespace Interop;
+
+/// <summary>After <c>etcdctl downgrade enable</c>, the older release of Go's etcd takes over.</summary>
+public sealed class DowngradeTests
+{
+    [Theory]
+    [InlineData("3.6", "3.5", "3.5.0")]
+    [InlineData("3.5", "3.4", "unknown")]
+    public async Task Downgrade_LowersTheStorageVersion_AndGo35StartsLater(string from, string target, string storage)
+    {
+        string go35 = RealTool.RequireEtcd35("etcd");
+        using var folder = new TempDirectory();
+        using var member = new EtcdProcess(EtcdProgram.Ours, folder.Combine("data"), "default", "--logger=zap");
+        member.Wrapper = ["env", $"ETCD_MAX_CLUSTER_VERSION={from}"];
+        member.Start();
+        member.Ctl.Run("put", "k", "v");
+        await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{from}.0\"");
+
+        RealTool.Run(OurProgram.Path("etcdctl"), [$"--endpoints={member.Endpoint}", "downgrade", "enable", target]).Succeeded();
+
+        await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{target}.0\",\"storage\":\"{storage}\"");
+        foreach (string program in (string[])[EtcdProgram.Ours, target == "3.4" ? EtcdProgram.Debian() : go35, go35])
+        {
+            member.Stop();
+            member.Launch(program);
+            member.WaitUntilServing();
+            Assert.Equal("v", member.Ctl.Run("get", "k", "--print-value-only").Trim());
+        }
+    }
+
+    private static async Task WaitForVersionsAsync(EtcdProcess member, string expected)
+    {
+        using var http = new HttpClient();
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (!(await http.GetStringAsync(new Uri($"http://{member.Endpoint}/version"))).Contains(expected, StringComparison.Ordinal))
+            await Task.Delay(50, patience.Token);
+    }
+}

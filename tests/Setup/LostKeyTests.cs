@@ -18,7 +18,8 @@ public sealed class LostKeyTests
         await site.RunAsync("etcdutl restore before.db --config-file a/etcd.yaml --data-dir drill", "learner   b is left out");
         await site.RunAsync("openssl rand -hex 32 >key");
 
-        string rejection = await site.FailAsync(As("a", "encryption rotate"), "no key was rotated");
+        string rejection = await site.FailAsync(
+            $"ETCDCTL_COMMAND_TIMEOUT=10s sh -c '{As("a", "encryption rotate")}'", "no key was rotated");
         await site.RunAsync(As("a", rejection.Split("run: etcdctl ")[1].Trim()));
         await site.RunAsync(As("a", "encryption rotate"), "a: done");
 

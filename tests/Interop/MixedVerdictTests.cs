@@ -169,6 +169,23 @@ public sealed class MixedVerdictTests
         Assert.Single(cluster.Members.DistinctBy(static each => (long)each.Ctl.As("root:secret").Json("get", "b")["header"]!["revision"]!));
     }
 
+    /// <summary>Go's 3.4 puts the password in the log, and 3.5 its hash. Only a shell can pass such bytes.</summary>
+    [Theory]
+    [InlineData("3.4")]
+    [InlineData("3.5")]
+    public void Password_InLatin1_ThatAGoMemberHasSet_LogsInExactly(string release)
+    {
+        string go = release == "3.4" ? EtcdProgram.Debian() : RealTool.RequireEtcd35("etcd");
+        using var cluster = new ProcessCluster([go, EtcdProgram.Ours], "--bcrypt-cost=4");
+        ToolResult Run(int member, string command) => RealTool.Run(
+            "/bin/bash", ["-c", $"$0 --endpoints=$1 {command}", RealTool.RequireEtcd35("etcdctl"), cluster.Members[member].Endpoint]);
+        foreach (string command in (string[])[@"user add root:$'p\xe9'", "user grant-role root root", "auth enable"])
+            Run(0, command).Succeeded();
+
+        Run(1, @"--user root:$'p\xe9' get k").Succeeded();
+        Assert.Contains("authentication failed", Run(1, @"--user root:$'p\xe8' get k").Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void SecondLearner_LeavesTheWayBackOpen()
     {

@@ -110,7 +110,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     {
         AuthenticateRequest request = call.Parse(AuthenticateRequest.Parser);
         LoginMemory memory = _memories.GetOrCreateValue(call.Connection);
-        string token = await member.AuthenticateAsync(request.Name, request.Password, memory, call.CancellationToken);
+        string password = PasswordText.Restore(request.Password, call.Message.Span);
+        string token = await member.AuthenticateAsync(request.Name, password, memory, call.CancellationToken);
         call.Caller = new Caller(request.Name, Credentials.Password);
         call.WriteMessage(new AuthenticateResponse { Header = headers.Create(), Token = token });
         return GrpcStatus.Ok;

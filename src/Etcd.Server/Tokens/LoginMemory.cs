@@ -1,5 +1,5 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using System.Text;
 using Etcd.Cryptography;
 using Etcd.Store.Auth;
 using Google.Protobuf;
@@ -46,7 +46,8 @@ public sealed class LoginMemory
 
     private static byte[] DigestOf(string userName, string password)
     {
-        byte[] text = Encoding.UTF8.GetBytes($"{userName.Length}:{userName}{password}");
+        // UTF-8 would lose the escaped bytes of a PasswordText.
+        byte[] text = MemoryMarshal.AsBytes($"{userName.Length}:{userName}{password}".AsSpan()).ToArray();
         byte[] digest = Digest.HmacSha256(s_key, text);
         CryptographicOperations.ZeroMemory(text);
         return digest;

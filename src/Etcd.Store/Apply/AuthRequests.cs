@@ -58,6 +58,7 @@ internal sealed class AuthRequests(AuthStore auth, MvccStore mvcc)
     public AppliedEntry AddUser(in LoggedRequest logged)
     {
         AuthUserAddRequest request = logged.Read(AuthUserAddRequest.Parser);
+        request.Password = PasswordText.Restore(request.Password, logged.Body.Span);
         return Respond(logged, auth.AddUser(request, Salt(request.Name, logged.Id, logged.Index)));
     }
 
@@ -67,6 +68,7 @@ internal sealed class AuthRequests(AuthStore auth, MvccStore mvcc)
     public AppliedEntry ChangePassword(in LoggedRequest logged)
     {
         AuthUserChangePasswordRequest request = logged.Read(AuthUserChangePasswordRequest.Parser);
+        request.Password = PasswordText.Restore(request.Password, logged.Body.Span);
         return Respond(logged, auth.ChangePassword(request, Salt(request.Name, logged.Id, logged.Index)));
     }
 

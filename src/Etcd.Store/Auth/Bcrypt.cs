@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Etcd.Protocol.Errors;
@@ -53,15 +54,31 @@ public static class Bcrypt
         if (!TryReadHead(hash, out int cost, out ReadOnlySpan<byte> encoded))
             return false;
         string salt = Encoding.ASCII.GetString(encoded[..EncodedSaltBytes]);
-        return !salt.AsSpan().ContainsAnyExcept(Alphabet)
-            && CryptographicOperations.FixedTimeEquals(Compute(password, cost, salt).AsSpan(HashOffset), encoded[EncodedSaltBytes..]);
+        if (salt.AsSpan().ContainsAnyExcept(Alphabet))
+            return false;
+        // Compat: builds up to 151ab25 hashed a password with replacement characters for its bytes outside UTF-8.
+        return CryptographicOperations.FixedTimeEquals(Compute(password, cost, salt).AsSpan(HashOffset), encoded[EncodedSaltBytes..])
+            || (!PasswordText.IsUtf8(password) && Verify(hash, Encoding.UTF8.GetString(PasswordText.ToBytes(password))));
     }
 
     /// <summary>The cost inside a hash; 0 if it is malformed.</summary>
     public static int CostOf(ReadOnlySpan<byte> hash) => TryReadHead(hash, out int cost, out _) ? cost : 0;
 
-    private static byte[] Compute(string password, int cost, string salt) =>
-        Encoding.ASCII.GetBytes(BCrypt.Net.BCrypt.HashPassword(password, $"$2a${cost:D2}${salt}"));
+    private static byte[] Compute(string password, int cost, string salt)
+    {
+        string head = $"$2a${cost:D2}${salt}";
+        if (PasswordText.IsUtf8(password))
+            return Encoding.ASCII.GetBytes(BCrypt.Net.BCrypt.HashPassword(password, head));
+        byte[] hash = CryptRaw(new(), [.. PasswordText.ToBytes(password), 0], DecodeBase64(null, salt, SaltBytes), cost);
+        return Encoding.ASCII.GetBytes(head + Encode(hash.AsSpan(..^1)));
+    }
+
+    // The library's public methods take a password only as text, so bytes need two of its other methods.
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern byte[] CryptRaw(BCrypt.Net.BCrypt state, ReadOnlySpan<byte> key, ReadOnlySpan<byte> salt, int cost);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    private static extern byte[] DecodeBase64(BCrypt.Net.BCrypt? type, string text, int maxBytes);
 
     // "$2$cc$..." (no letter) is as old as "$2a$cc$..."; any letter is accepted, as Go does.
     private static bool TryReadHead(ReadOnlySpan<byte> hash, out int cost, out ReadOnlySpan<byte> encoded)

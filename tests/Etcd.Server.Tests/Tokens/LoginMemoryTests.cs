@@ -55,6 +55,14 @@ public sealed class LoginMemoryTests
         Assert.Equal([6, 7, 8, 9], Enumerable.Range(0, 10).Where(i => _memory.Knows(_auth.Current, $"u{i}", "x")));
     }
 
+    [Fact]
+    public void Knows_PasswordThatDiffersInAByteOutsideUtf8_False()
+    {
+        const byte PasswordTag = 0x12;
+        _memory.Remember(_auth.Current, "ann", PasswordText.Restore("\uFFFD", [PasswordTag, 1, 0xe9]));
+        Assert.False(_memory.Knows(_auth.Current, "ann", PasswordText.Restore("\uFFFD", [PasswordTag, 1, 0xe8])));
+    }
+
     private void Add(string name) => Assert.Null(_auth.AddUser(new AuthUserAddRequest { Name = name, Password = name + "pw" }, new byte[Bcrypt.SaltBytes]));
 
     private sealed class NoSideTokens : IAuthTokens

@@ -27,6 +27,16 @@ public sealed class BcryptTests
     }
 
     [Fact]
+    public void Verify_PasswordInLatin1_MatchesTheHashesOfLibxcryptAndOfEarlierBuilds()
+    {
+        const byte PasswordTag = 0x12;
+        string password = PasswordText.Restore("p\uFFFD", [PasswordTag, 2, (byte)'p', 0xe9]);
+
+        Assert.True(Bcrypt.Verify("$2a$04$......................fXLRL3DFro.dSgHTLG30f91P1lwbBOK"u8, password));
+        Assert.True(Bcrypt.Verify(Bcrypt.Hash("p\uFFFD", Bcrypt.MinCost, new byte[Bcrypt.SaltBytes]), password));
+    }
+
+    [Fact]
     public void Hash_AnyText_IsVerifiedAndHasItsLength()
     {
         byte[] hash = Bcrypt.Hash("ü€😀\0", Bcrypt.MinCost, new byte[Bcrypt.SaltBytes]);

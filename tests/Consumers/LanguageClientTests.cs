@@ -1,6 +1,6 @@
 using Consumers.Programs;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Consumers;
 

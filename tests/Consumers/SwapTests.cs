@@ -1,6 +1,6 @@
 using Consumers.Programs;
 using Consumers.Scenario;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Consumers;
 

@@ -1,6 +1,7 @@
 using Crash.History;
 using Crash.Hosts;
 using Etcd.Client;
+using Etcd.TestKit.Processes;
 
 namespace Crash;
 

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text.Json;
 using Etcd.Archive.Stores.AzureBlob;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -11,11 +12,11 @@ public sealed class AzuriteTests : BucketContract, IClassFixture<SharedServer<Az
     private const string Key = "AZURE_STORAGE_KEY", Sas = "AZURE_STORAGE_SAS_TOKEN", Connection = "AZURE_STORAGE_CONNECTION_STRING";
 
     private readonly SharedServer<Azurite> _shared;
-    private readonly ScriptedServer _issuer;
+    private readonly ScriptedHttpServer _issuer;
     private readonly SteppedClock _clock = new();
     private int _expiredTokens;
 
-    public AzuriteTests(SharedServer<Azurite> shared) => (_shared, _issuer) = (shared, new ScriptedServer(Issue));
+    public AzuriteTests(SharedServer<Azurite> shared) => (_shared, _issuer) = (shared, new ScriptedHttpServer(Issue));
 
     protected override int Races => 5;
 

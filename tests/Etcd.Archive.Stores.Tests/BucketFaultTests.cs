@@ -2,7 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -16,7 +17,7 @@ public sealed class BucketFaultTests
     [Fact]
     public async Task Create_Always_SendsOnlyWhatCompatibleStoresAccept()
     {
-        using ScriptedServer server = Serve(Response(200));
+        using ScriptedHttpServer server = Serve(Response(200));
         using IObjectStore store = ObjectStores.Open(Url);
         Assert.Empty(server.Requests);
         await store.CreateAsync("a/b", "abc"u8.ToArray(), Token);
@@ -38,7 +39,7 @@ public sealed class BucketFaultTests
     [InlineData(501)]
     public async Task Create_StoreLacksConditions_WritesNoObject(int status)
     {
-        using var server = new ScriptedServer(_ => status == 200 ? Response(200) : Error(501, "NotImplemented"));
+        using var server = new ScriptedHttpServer(_ => status == 200 ? Response(200) : Error(501, "NotImplemented"));
         AwsEnvironment.Use(server.Endpoint);
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.CreateAsync("a", new byte[1], Token), "does not support conditional creation", "upgrade");
@@ -51,7 +52,7 @@ public sealed class BucketFaultTests
     [InlineData(500, 200, true)]
     public async Task Create_FirstAttemptFails_TakesTheSecond(int first, int second, bool isCreated)
     {
-        using ScriptedServer server = Serve(Error(first, "Any"), Response(second), Response(200));
+        using ScriptedHttpServer server = Serve(Error(first, "Any"), Response(second), Response(200));
         using IObjectStore store = ObjectStores.Open(Url);
         Assert.Equal(isCreated, await store.CreateAsync("a", "abc"u8.ToArray(), Token));
         Assert.Equal("abc", server.Requests.ElementAt(2).Body);
@@ -61,7 +62,7 @@ public sealed class BucketFaultTests
     public async Task Create_ResponseIsLostAndItsOwnObjectHasTheName_HasWon()
     {
         string? creator = null;
-        using var server = new ScriptedServer(request =>
+        using var server = new ScriptedHttpServer(request =>
         {
             if (request.Line.StartsWith("HEAD", StringComparison.Ordinal))
                 return Response(200, headers: $"x-amz-meta-creator: {creator}\r\n");
@@ -79,7 +80,7 @@ public sealed class BucketFaultTests
     [Fact]
     public async Task Create_UploadIsCut_SaysSo()
     {
-        using ScriptedServer server = Serve(Response(200));
+        using ScriptedHttpServer server = Serve(Response(200));
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.CreateAsync("a", new byte[8 << 20], Token), "was cut", "check that the server runs");
     }
@@ -96,7 +97,7 @@ public sealed class BucketFaultTests
     public async Task Create_ServerRejects_ExplainsWithoutItsText(
         int status, string code, string headers, string message, string fix, int attempts)
     {
-        using ScriptedServer server = Serve(Error(status, code, RealS3.SecretKey, headers));
+        using ScriptedHttpServer server = Serve(Error(status, code, RealS3.SecretKey, headers));
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.CreateAsync("a", new byte[1], Token), message, fix);
         Assert.Equal(attempts, server.Requests.Count(static request => !request.IsProbe));
@@ -107,7 +108,7 @@ public sealed class BucketFaultTests
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nsome" + Hang)]
     public async Task Calls_ServerFallsSilent_EndAtTheLimit(string response)
     {
-        using ScriptedServer server = Serve(response);
+        using ScriptedHttpServer server = Serve(response);
         using IObjectStore store = ObjectStores.Open(Url, TimeSpan.FromMilliseconds(300));
         // On a slow machine the limit may pass while credentials are read, which has a message of its own.
         await Task.WhenAll(
@@ -118,7 +119,7 @@ public sealed class BucketFaultTests
     [Fact]
     public async Task Read_BodyIsCut_NeverReturnsAPart()
     {
-        using ScriptedServer server = Serve(Response(200, "whole")[..^1]);
+        using ScriptedHttpServer server = Serve(Response(200, "whole")[..^1]);
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.ReadAsync("a", 100, Token), "was cut", "check that the server runs");
     }
@@ -129,7 +130,7 @@ public sealed class BucketFaultTests
     public async Task Read_ProxyDropsRangeAndLength_ReturnsWhatWasAskedFor(int mostBytes, int expected)
     {
         string body = new('x', 200_000);
-        using ScriptedServer server = Serve($"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n30d40\r\n{body}\r\n0\r\n\r\n");
+        using ScriptedHttpServer server = Serve($"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n30d40\r\n{body}\r\n0\r\n\r\n");
         using IObjectStore store = ObjectStores.Open(Url);
         Assert.Equal(Enumerable.Repeat((byte)'x', expected), await store.ReadAsync("a", mostBytes, Token));
     }
@@ -137,7 +138,7 @@ public sealed class BucketFaultTests
     [Fact]
     public async Task List_SeveralPages_AreJoinedAndSorted()
     {
-        using ScriptedServer server = Serve(
+        using ScriptedHttpServer server = Serve(
             Page("<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>", "z", ""),
             Page("<IsTruncated>false</IsTruncated>", "b"));
         using IObjectStore store = ObjectStores.Open(Url);
@@ -152,7 +153,7 @@ public sealed class BucketFaultTests
     [InlineData(404, "404 page not found")]
     public async Task List_OtherKindOfServer_IsNotAnEmptyArchive(int status, string body)
     {
-        using ScriptedServer server = Serve(Response(status, body));
+        using ScriptedHttpServer server = Serve(Response(status, body));
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.ListAsync("", Token), "does not respond as S3 does", "AWS_ENDPOINT_URL");
     }
@@ -172,7 +173,7 @@ public sealed class BucketFaultTests
     [InlineData("AWS_CA_BUNDLE", "/nonexistent/ca.pem", "cannot use AWS_CA_BUNDLE")]
     public async Task List_MalformedVariable_SaysSo(string name, string value, string message)
     {
-        using ScriptedServer server = Serve(Response(200));
+        using ScriptedHttpServer server = Serve(Response(200));
         Environment.SetEnvironmentVariable(name, value);
         using IObjectStore store = ObjectStores.Open(Url);
         await Failure.AssertAsync(store.ListAsync("", Token), message, "");
@@ -189,7 +190,7 @@ public sealed class BucketFaultTests
         request.CertificateExtensions.Add(names.Build());
         using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         await File.WriteAllTextAsync(folder.Combine("ca.pem"), certificate.ExportCertificatePem(), Token);
-        using var server = new ScriptedServer(static _ => Page("<IsTruncated>false</IsTruncated>", "a"), certificate);
+        using var server = new ScriptedHttpServer(static _ => Page("<IsTruncated>false</IsTruncated>", "a"), certificate);
 
         AwsEnvironment.Use(server.Endpoint);
         using IObjectStore without = ObjectStores.Open(Url);
@@ -205,10 +206,10 @@ public sealed class BucketFaultTests
         + "</ListBucketResult>");
 
     /// <summary>Passes the probe, and sends the responses in turn, the last one for ever.</summary>
-    private static ScriptedServer Serve(params string[] responses)
+    private static ScriptedHttpServer Serve(params string[] responses)
     {
         int sent = -1;
-        var server = new ScriptedServer(request => request.IsProbe
+        var server = new ScriptedHttpServer(request => request.IsProbe
             ? Error(412, "PreconditionFailed")
             : responses[Math.Min(Interlocked.Increment(ref sent), responses.Length - 1)]);
         AwsEnvironment.Use(server.Endpoint);

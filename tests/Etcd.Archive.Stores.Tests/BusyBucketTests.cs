@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -10,7 +11,7 @@ public sealed class BusyBucketTests : IDisposable
 
     private readonly SkippingClock _clock = new();
     private readonly ConcurrentQueue<string> _warnings = [];
-    private readonly ScriptedServer _bucket, _issuer;
+    private readonly ScriptedHttpServer _bucket, _issuer;
     private Func<Request, string> _respond = static _ => s_whole;
     private int _issuerBusySeconds;
 

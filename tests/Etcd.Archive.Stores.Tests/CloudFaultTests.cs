@@ -3,8 +3,9 @@ using System.Globalization;
 using Etcd.Archive.Forks;
 using Etcd.Archive.Stores.Rest;
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.GoogleMock;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.GoogleMock;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -14,7 +15,7 @@ public sealed class CloudFaultTests : IDisposable
     private const string Azure = "azblob", Google = "gs";
 
     private readonly SteppedClock _clock = new();
-    private readonly ScriptedServer _bucket, _issuer;
+    private readonly ScriptedHttpServer _bucket, _issuer;
     private Func<Request, string> _respond = static _ => "";
     private Func<string?> _issuerFault = static () => null;
     private string _cloud = "";

@@ -1,5 +1,6 @@
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -12,7 +13,7 @@ public sealed class CredentialTests : IDisposable
         """;
 
     private readonly TempDirectory _folder = new();
-    private readonly ScriptedServer _bucket = new(static _ => Error(404, "NoSuchKey"));
+    private readonly ScriptedHttpServer _bucket = new(static _ => Error(404, "NoSuchKey"));
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -42,7 +43,7 @@ public sealed class CredentialTests : IDisposable
     [Fact]
     public async Task Read_WebIdentity_SignsWithTheRolesCredentials()
     {
-        using var tokens = new ScriptedServer(static _ => Response(200, Granted));
+        using var tokens = new ScriptedHttpServer(static _ => Response(200, Granted));
         using IObjectStore store = OpenWithWebIdentity(tokens);
         Assert.Null(await store.ReadAsync("a", 1, Token));
         Assert.Null(await store.ReadAsync("b", 1, Token));
@@ -54,7 +55,7 @@ public sealed class CredentialTests : IDisposable
     [Fact]
     public async Task Read_WebIdentityIsRejected_SaysSoWithoutTheToken()
     {
-        using var tokens = new ScriptedServer(static _ => Response(
+        using var tokens = new ScriptedHttpServer(static _ => Response(
             403, $"<ErrorResponse><Error><Code>AccessDenied</Code><Message>{RealS3.SecretKey}</Message></Error></ErrorResponse>"));
         using IObjectStore store = OpenWithWebIdentity(tokens);
         await Failure.AssertAsync(
@@ -64,7 +65,7 @@ public sealed class CredentialTests : IDisposable
     [Fact]
     public async Task Read_TokenServiceGrantsNothing_DoesNotAskForKeys()
     {
-        using var tokens = new ScriptedServer(static _ => Response(200, "<Nothing/>"));
+        using var tokens = new ScriptedHttpServer(static _ => Response(200, "<Nothing/>"));
         using IObjectStore store = OpenWithWebIdentity(tokens);
         await Failure.AssertAsync(store.ReadAsync("a", 1, Token), "gives no credentials", "aws sts get-caller-identity");
     }
@@ -73,7 +74,7 @@ public sealed class CredentialTests : IDisposable
     public async Task Read_TokenServiceHangs_EndsAtTheLimitAndAsksOnce()
     {
         using var answer = new ManualResetEventSlim();
-        using var tokens = new ScriptedServer(_ => answer.Wait(Timeout.Infinite) ? Response(200, Granted) : "");
+        using var tokens = new ScriptedHttpServer(_ => answer.Wait(Timeout.Infinite) ? Response(200, Granted) : "");
         using IObjectStore store = OpenWithWebIdentity(tokens, TimeSpan.FromMilliseconds(100));
         for (int i = 0; i < 3; i++)
             await Failure.AssertAsync(store.ReadAsync("a", 1, Token), "no credentials for the archive's bucket within 100ms", "role");
@@ -81,7 +82,7 @@ public sealed class CredentialTests : IDisposable
         Assert.InRange(tokens.Requests.Count, 0, 1);
     }
 
-    private IObjectStore OpenWithWebIdentity(ScriptedServer tokens, TimeSpan? limit = null)
+    private IObjectStore OpenWithWebIdentity(ScriptedHttpServer tokens, TimeSpan? limit = null)
     {
         File.WriteAllText(_folder.Combine("token"), RealS3.SecretKey + "\n");
         UseWithoutKeys(

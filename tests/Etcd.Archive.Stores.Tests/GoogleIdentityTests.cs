@@ -4,7 +4,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.GoogleMock;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.GoogleMock;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -16,7 +17,7 @@ public sealed class GoogleIdentityTests : IDisposable
 
     private readonly TempDirectory _folder = new();
     private readonly GoogleMock _google = new();
-    private readonly ScriptedServer _issuer = new(static request => request.Path switch
+    private readonly ScriptedHttpServer _issuer = new(static request => request.Path switch
     {
         "/token" => Json(new { access_token = "granted", expires_in = 3600 }),
         "/federate" => Json(new { access_token = "federated", expires_in = 3600 }),
@@ -91,7 +92,7 @@ public sealed class GoogleIdentityTests : IDisposable
     [Fact]
     public async Task Emulator_Always_GetsNoCredentials()
     {
-        using var emulator = new ScriptedServer(static _ => Json(new { kind = "storage#objects" }));
+        using var emulator = new ScriptedHttpServer(static _ => Json(new { kind = "storage#objects" }));
         await ListWithAsync("STORAGE_EMULATOR_HOST", new Uri(emulator.Endpoint).Authority);
         Assert.Null(Assert.Single(emulator.Requests).Authorization);
     }

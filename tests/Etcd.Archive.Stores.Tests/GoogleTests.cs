@@ -1,3 +1,5 @@
+using Etcd.TestKit.Fakes;
+
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>The contract on a mock of Google Cloud Storage, with the identity of a machine or a pod.</summary>

@@ -2,7 +2,8 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -32,7 +33,7 @@ public sealed class OutgoingTests : IDisposable
         using X509Certificate2 root = Issue("root", issuer: null), intermediate = Issue("intermediate", root);
         using X509Certificate2 leaf = Issue(name, intermediate), stranger = Issue("intermediate", root);
         X509Certificate2 trusted = anchor switch { "leaf" => leaf, "stranger" => stranger, _ => intermediate };
-        using var server = new ScriptedServer(
+        using var server = new ScriptedHttpServer(
             static request => request.Body.Length > 0 ? Response(200, CredentialTests.Granted) : Error(404, "NoSuchKey"), leaf);
         string url = server.Endpoint.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         AwsEnvironment.Use(
@@ -45,7 +46,7 @@ public sealed class OutgoingTests : IDisposable
     [Fact]
     public async Task Variables_WithLineBreaks_AreTrimmedOrNamed()
     {
-        using var bucket = new ScriptedServer(static _ => Error(404, "NoSuchKey"));
+        using var bucket = new ScriptedHttpServer(static _ => Error(404, "NoSuchKey"));
         AwsEnvironment.Use(bucket.Endpoint, ("AWS_ACCESS_KEY_ID", "key\n"), ("AWS_SESSION_TOKEN", " a\r\n"), ("AWS_REGION", "eu-west-1\n"));
         await ReadAsync();
         Assert.Matches("Credential=key/[0-9]+/eu-west-1/", bucket.Requests.Last().Headers["Authorization"]);
@@ -58,9 +59,9 @@ public sealed class OutgoingTests : IDisposable
     [Fact]
     public async Task Proxy_GetsTheBucketsRequestsWithItsLogin_AndNoneForLoopback()
     {
-        using var role = new ScriptedServer(static _ => Response(
+        using var role = new ScriptedHttpServer(static _ => Response(
             200, """{"AccessKeyId":"role-key","SecretAccessKey":"s","Token":"t","Expiration":"2100-01-01T00:00:00Z"}"""));
-        using var proxy = new ScriptedServer(static request => request.Headers.GetValueOrDefault("Proxy-Authorization") == "Basic YTpiQA=="
+        using var proxy = new ScriptedHttpServer(static request => request.Headers.GetValueOrDefault("Proxy-Authorization") == "Basic YTpiQA=="
             ? Error(404, "NoSuchKey")
             : Response(407, headers: "Proxy-Authenticate: Basic\r\n"));
         AwsEnvironment.Use(

@@ -1,6 +1,7 @@
 using Etcd.Archive.Stores.S3;
 using Etcd.TestKit;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -37,7 +38,7 @@ public sealed class ProfileTests : IDisposable
     [Fact]
     public async Task List_DefaultProfileVariable_ChoosesTheProfile()
     {
-        using var server = new ScriptedServer(static _ => Response(500));
+        using var server = new ScriptedHttpServer(static _ => Response(500));
         await File.WriteAllTextAsync(_folder.Combine("config"), "[profile other]\nca_bundle = /nonexistent/other.pem\n", Token);
         AwsEnvironment.Use(server.Endpoint, ("AWS_CONFIG_FILE", _folder.Combine("config")), ("AWS_DEFAULT_PROFILE", "other"));
         using IObjectStore store = ObjectStores.Open("s3://archive/etcd");
@@ -47,7 +48,7 @@ public sealed class ProfileTests : IDisposable
     [Fact]
     public async Task Read_StoreWantsVirtualHosts_NamesTheSetting()
     {
-        using var server = new ScriptedServer(static _ => Error(403, "PathStyleDomainForbidden"));
+        using var server = new ScriptedHttpServer(static _ => Error(403, "PathStyleDomainForbidden"));
         AwsEnvironment.Use(server.Endpoint);
         using IObjectStore store = ObjectStores.Open("s3://archive/etcd \r");
         await Failure.AssertAsync(store.ReadAsync("a", 1, Token), "only as part of the host name", "addressing_style virtual");
@@ -60,7 +61,7 @@ public sealed class ProfileTests : IDisposable
     public async Task Connect_AddressingStyle_IsFollowed(string style, bool usesPaths)
     {
         await File.WriteAllTextAsync(_folder.Combine("config"), $"[default]\ns3 =\n  addressing_style = {style}\n", Token);
-        using var server = new ScriptedServer(static _ => Response(500));
+        using var server = new ScriptedHttpServer(static _ => Response(500));
         AwsEnvironment.Use(server.Endpoint, ("AWS_CONFIG_FILE", _folder.Combine("config")));
         using var connection = new S3Connection(TimeProvider.System);
         Assert.Equal(usesPaths, ((Amazon.S3.AmazonS3Config)(await connection.ClientAsync()).Config).ForcePathStyle);

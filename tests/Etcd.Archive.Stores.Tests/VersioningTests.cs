@@ -1,4 +1,6 @@
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using Etcd.TestKit.Fakes;
+
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -20,7 +22,7 @@ public sealed class VersioningTests
     [InlineData(Enabled + "<Filter></Filter>", false)]
     public async Task DoExpire_Rule_CountsOnlyIfItCoversTheArchive(string? rule, bool expires)
     {
-        using ScriptedServer server = Serve(rule is null
+        using ScriptedHttpServer server = Serve(rule is null
             ? Error(404, "NoSuchLifecycleConfiguration")
             : Response(200, $"<LifecycleConfiguration><Rule>{rule}</Rule></LifecycleConfiguration>"));
         using IObjectStore store = await OpenAsync();
@@ -32,7 +34,7 @@ public sealed class VersioningTests
     [InlineData("true", null)]
     public async Task FindFirstDeleted_AfterAnExpiredOne_GivesTheNoncurrentVersion(string isLatest, string? name)
     {
-        using ScriptedServer server = Serve(Response(
+        using ScriptedHttpServer server = Serve(Response(
             200,
             "<ListVersionsResult><IsTruncated>false</IsTruncated>"
             + "<DeleteMarker><Key>etcd/log/1</Key><IsLatest>true</IsLatest></DeleteMarker>"
@@ -49,9 +51,9 @@ public sealed class VersioningTests
         return store;
     }
 
-    private static ScriptedServer Serve(string response)
+    private static ScriptedHttpServer Serve(string response)
     {
-        var server = new ScriptedServer(request =>
+        var server = new ScriptedHttpServer(request =>
             request.Line.EndsWith("/etcd/a", StringComparison.Ordinal) ? Response(200, "a", "x-amz-version-id: 1\r\n")
             : request.Line.Contains("versioning", StringComparison.Ordinal)
                 ? Response(200, $"<VersioningConfiguration>{Enabled}</VersioningConfiguration>")

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcd.Encryption.Sources.Tests;
 

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Net;
 using System.Threading.Channels;
 using Etcd.Grpc.Server.Tests.Support;
-using Etcd.Http.Tests.Support;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Grpc.Server.Tests;
 

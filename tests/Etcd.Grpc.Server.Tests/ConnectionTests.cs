@@ -4,9 +4,9 @@ using System.Text;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc.Server.Tests.Support;
 using Etcd.Http;
-using Etcd.Http.Tests.Support;
 using Etcd.Protocol.Errors;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Grpc.Server.Tests;

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc.Server.Tests.Support;
-using Etcd.Http.Tests.Support;
 using Etcd.Protocol.Errors;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Grpc.Server.Tests;
 

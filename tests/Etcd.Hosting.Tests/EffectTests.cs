@@ -4,9 +4,9 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
-using Etcd.Http.Tests.Support;
 using Etcd.Networking.Sockets;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Hosting.Tests;
 

@@ -8,7 +8,6 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Hosting.Tests;
 

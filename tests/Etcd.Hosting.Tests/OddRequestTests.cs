@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Text;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
-using Etcd.Http.Tests.Support;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Hosting.Tests;
 
@@ -90,7 +90,7 @@ public sealed class OddRequestTests : IDisposable
                 + $"Transfer-Encoding: chunked\r\n\r\n{size}\r\n{{}}\r\n0\r\n\r\nGET /health HTTP/1.1\r\nHost: h\r\nConnection: close");
             Assert.DoesNotContain("health", responses, StringComparison.Ordinal);
         }
-        Assert.True(_errors.All.IsEmpty, string.Join('\n', _errors.All));
+        Assert.True(_errors.All.Count == 0, string.Join('\n', _errors.All));
     }
 
     [Fact]

@@ -7,7 +7,6 @@ using System.Text.RegularExpressions;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Hosting.Tests;
 

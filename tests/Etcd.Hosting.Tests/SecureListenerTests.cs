@@ -8,7 +8,6 @@ using Etcd.Hosting.Configuration;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 using Google.Protobuf;
 
 namespace Etcd.Hosting.Tests;

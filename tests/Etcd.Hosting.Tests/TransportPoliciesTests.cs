@@ -2,8 +2,8 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
+using Etcd.TestKit;
 using Etcd.Tls;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Hosting.Tests;
 

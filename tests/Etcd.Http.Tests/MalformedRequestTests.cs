@@ -5,6 +5,8 @@ using System.Text.RegularExpressions;
 using Etcd.Foundation.Logging;
 using Etcd.Http.Tests.Quick;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Http.Tests;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Health;
+using Etcd.TestKit;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Tests.Support;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests;

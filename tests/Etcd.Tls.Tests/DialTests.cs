@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 using Etcd.Tls.Tests.Verification;
 

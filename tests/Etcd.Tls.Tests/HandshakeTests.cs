@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests;

@@ -1,3 +1,4 @@
+using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests;

@@ -1,5 +1,5 @@
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests;
 
@@ -20,7 +20,7 @@ public sealed class BackupTests : IDisposable
 
         using var server = new EtcdProcess(RealTool.RequireEtcd35("etcd"), backup, "default", "--force-new-cluster");
         server.Start();
-        Assert.Equal((long)Interop.GoldenServer.Expected(set)["count"]!, (long)server.Ctl.Json("get", "", "--prefix", "--keys-only")["count"]!);
+        Assert.Equal((long)GoldenServer.Expected(set)["count"]!, (long)server.Ctl.Json("get", "", "--prefix", "--keys-only")["count"]!);
         Assert.Equal("OK\n", server.Ctl.Run("put", "new", "1"));
         Assert.Equal("new\n1\n", server.Ctl.Run("get", "new"));
     }

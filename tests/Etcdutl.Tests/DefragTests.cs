@@ -2,7 +2,7 @@ using Etcd.Bolt;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests;
 

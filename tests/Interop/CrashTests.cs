@@ -4,7 +4,7 @@ using Etcd.Client;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop;
 

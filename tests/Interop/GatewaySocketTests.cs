@@ -2,7 +2,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop;

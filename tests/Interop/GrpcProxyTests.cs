@@ -6,7 +6,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit.Processes;
 using Google.Protobuf;
 using Interop.Servers;
 

@@ -2,8 +2,8 @@ using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Google.Protobuf;
-using Interop.Servers;
 
 namespace Interop;
 

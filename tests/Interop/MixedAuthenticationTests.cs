@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop;

@@ -3,9 +3,9 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 using Etcd.TestKit.Permissions;
+using Etcd.TestKit.Processes;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
-using Interop.Servers;
 
 namespace Interop;
 

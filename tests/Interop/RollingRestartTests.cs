@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop;
 

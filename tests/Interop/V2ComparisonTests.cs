@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop;

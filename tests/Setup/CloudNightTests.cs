@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Etcd.Archive.Stores.Tests;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using static Setup.Machines;
 
 namespace Setup;

@@ -1,5 +1,5 @@
 using Etcd.TestKit;
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Setup;
 

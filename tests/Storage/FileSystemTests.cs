@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Storage;
 

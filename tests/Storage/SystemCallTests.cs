@@ -1,5 +1,5 @@
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Storage;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Protocol.Rpc;
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Twin;

@@ -1,5 +1,4 @@
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 
 namespace Twin;
 

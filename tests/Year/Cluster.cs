@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

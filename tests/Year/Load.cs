@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

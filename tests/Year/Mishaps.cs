@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

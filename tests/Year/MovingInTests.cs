@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

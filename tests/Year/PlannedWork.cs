@@ -1,5 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
+using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

@@ -1,3 +1,5 @@
+using Etcd.TestKit.Processes;
+
 namespace Year;
 
 /// <summary>The daily job of cron on the API server's machine. A run that fails is not repeated, and the next one may succeed.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

@@ -1,5 +1,5 @@
-using Etcd.Encryption.Sources.Tests;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

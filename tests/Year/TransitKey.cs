@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Etcd.Encryption.Sources.Tests;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Etcd.Encryption.Sources.Tests;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Year;
 

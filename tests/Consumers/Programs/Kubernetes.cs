@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Consumers.Scenario;
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Consumers.Programs;
 

@@ -1,6 +1,6 @@
 using Consumers.Scenario;
 using Etcd.TestKit;
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Consumers.Programs;
 

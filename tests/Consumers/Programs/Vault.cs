@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Consumers.Scenario;
 using Etcd.TestKit;
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Consumers.Programs;
 

@@ -2,9 +2,7 @@ using Etcd.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
-using Interop.Servers;
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Consumers.Scenario;
 

@@ -1,4 +1,4 @@
-using Year;
+using Etcd.TestKit.Processes;
 
 namespace Consumers.Scenario;
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Crash.Hosts;
 

@@ -5,6 +5,7 @@ using Etcd.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Crash.Hosts;
 

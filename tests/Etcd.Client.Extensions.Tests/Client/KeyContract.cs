@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 using static Etcd.Protocol.Rpc.Compare.Types;
 

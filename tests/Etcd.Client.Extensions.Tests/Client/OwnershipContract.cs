@@ -1,4 +1,4 @@
-using Etcd.Client.Tests.Fakes;
+using Etcd.TestKit.Fakes;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 
 namespace Etcd.Client.Extensions.Tests.Client;

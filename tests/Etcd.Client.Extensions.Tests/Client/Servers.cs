@@ -1,6 +1,6 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Testing;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Client.Extensions.Tests.Client;
 

@@ -1,6 +1,7 @@
 using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Concurrency;

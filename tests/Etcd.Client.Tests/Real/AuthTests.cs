@@ -1,8 +1,8 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Client.Tests.Real;
 

@@ -1,5 +1,5 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit.Fakes;
 using Core = Grpc.Core;
 
 namespace Etcd.Client.Tests.Real;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcd.Client.Tests.Real;
 

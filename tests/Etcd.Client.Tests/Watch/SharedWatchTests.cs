@@ -1,10 +1,10 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 using Google.Protobuf;
-using WatchCall = Etcd.Client.Tests.Fakes.ScriptedStream<Etcd.Protocol.Rpc.WatchRequest, Etcd.Protocol.Rpc.WatchResponse>;
+using WatchCall = Etcd.TestKit.Fakes.ScriptedStream<Etcd.Protocol.Rpc.WatchRequest, Etcd.Protocol.Rpc.WatchResponse>;
 
 namespace Etcd.Client.Tests.Watch;
 

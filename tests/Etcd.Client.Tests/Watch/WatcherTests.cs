@@ -1,8 +1,8 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Watch;

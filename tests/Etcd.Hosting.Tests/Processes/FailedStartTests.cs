@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Etcd.Hosting.Tests.Processes;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Etcd.Hosting.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
-using Etcd.Http.Tests.Support;
+using Etcd.TestKit;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Http.Tests.Connections;

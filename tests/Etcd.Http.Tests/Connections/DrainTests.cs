@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Etcd.Http.Tests.Connections;

@@ -8,6 +8,7 @@ using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
 using Etcd.Http.Tests.Http2.Support;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Http.Tests.Http2;

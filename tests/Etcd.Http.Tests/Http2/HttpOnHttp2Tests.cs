@@ -2,6 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Etcd.Http.Tests.Support;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

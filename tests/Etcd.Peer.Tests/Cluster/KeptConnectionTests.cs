@@ -3,8 +3,8 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Peer.Dialling;
 using Etcd.Server.Peers;
+using Etcd.TestKit;
 using Etcd.Tls;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Peer.Tests.Cluster;
 

@@ -5,7 +5,6 @@ using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 using Etcd.TestKit;
 using Etcd.Tls;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Peer.Tests.Cluster;
 

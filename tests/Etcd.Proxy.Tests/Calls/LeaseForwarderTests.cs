@@ -1,11 +1,11 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Proxy.Calls;
+using Etcd.TestKit.Fakes;
 using Google.Protobuf;
-using MemberStream = Etcd.Client.Tests.Fakes.ScriptedStream<Etcd.Grpc.Client.RawMessage, Etcd.Grpc.Client.RawMessage>;
+using MemberStream = Etcd.TestKit.Fakes.ScriptedStream<Etcd.Grpc.Client.RawMessage, Etcd.Grpc.Client.RawMessage>;
 
 namespace Etcd.Proxy.Tests.Calls;
 

@@ -2,6 +2,8 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using Etcd.Tls.Framework;
 using Etcd.Tls.Listening;
 using Etcd.Tls.Material;

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using Etcd.TestKit.Fakes;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests.OpenSsl;
 

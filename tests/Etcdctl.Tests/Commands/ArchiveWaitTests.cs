@@ -1,11 +1,11 @@
 using System.Text;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Client.Tests.Fakes;
 using Etcd.Grpc;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit.Fakes;
 using Etcdctl.Cli;
 using Etcdctl.Commands;
 using Etcdctl.Commands.Archive;

@@ -1,6 +1,5 @@
 using Etcd.TestKit;
 using Etcdctl.Commands;
-using Etcdutl.Tests;
 
 namespace Etcdctl.Tests.Commands;
 

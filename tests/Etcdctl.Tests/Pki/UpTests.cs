@@ -1,6 +1,5 @@
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
-using Interop.Security;
+using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Pki;
 

@@ -3,9 +3,8 @@ using Etcd.Protocol.Auth;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Etcdutl.Tests.Archive;
+using Etcd.TestKit.Processes;
 using Google.Protobuf;
-using Interop.Servers;
 
 namespace Etcdctl.Tests.Real;
 

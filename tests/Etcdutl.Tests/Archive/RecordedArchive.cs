@@ -2,6 +2,7 @@ using Etcd.Archive.Reading;
 using Etcd.Client;
 using Etcd.Client.V2;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests.Archive;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.TestKit;
-using Etcdutl.Tests.Archive;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests.Audit;
 

@@ -7,9 +7,9 @@ using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
+using Etcd.TestKit.Processes;
 using Etcd.Wal;
 using Etcdutl.Decrypt;
-using Interop.Servers;
 using static Etcdutl.Tests.Encryption.EncryptedMember;
 
 namespace Etcdutl.Tests.Encryption;

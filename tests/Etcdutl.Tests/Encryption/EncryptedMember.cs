@@ -6,8 +6,8 @@ using Etcd.Archive.Stores;
 using Etcd.Client;
 using Etcd.Protocol.Encrypting;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Etcdutl.Tests.Archive;
-using Interop.Servers;
 
 namespace Etcdutl.Tests.Encryption;
 

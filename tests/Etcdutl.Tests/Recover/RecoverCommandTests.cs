@@ -8,10 +8,9 @@ using Etcd.Offline.Recover;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Etcd.Wal;
 using Google.Protobuf;
-using Interop;
-using Interop.Servers;
 
 namespace Etcdutl.Tests.Recover;
 

@@ -1,5 +1,5 @@
 using Etcd.TestKit;
-using Etcdutl.Tests.Archive;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests.Recover;
 

@@ -6,9 +6,9 @@ using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 using Etcdutl.Tests.Archive;
 using Google.Protobuf;
-using Interop.Servers;
 
 namespace Etcdutl.Tests.Restore;
 

@@ -2,8 +2,7 @@ using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
-using Interop;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Etcdutl.Tests.Restore;
 

@@ -1,4 +1,4 @@
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit;
 using Etcd.Tls.Verification;
 
 namespace Fuzz.Targets;

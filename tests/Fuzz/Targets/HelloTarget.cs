@@ -2,12 +2,12 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using Etcd.TestKit.Fakes;
 using Etcd.Tls;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Framework;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
-using Etcd.Tls.Tests.Support;
 
 namespace Fuzz.Targets;
 

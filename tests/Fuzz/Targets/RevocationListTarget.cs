@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
+using Etcd.TestKit;
 using Etcd.Tls.Material;
-using Etcd.Tls.Tests.Support;
 
 namespace Fuzz.Targets;
 

@@ -1,8 +1,8 @@
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
 using Etcd.Tls;
 using Etcd.Tls.Material;
 using Etcd.Tls.OpenSsl;
-using Etcd.Tls.Tests.Support;
 using Etcd.Tls.Verification;
 
 namespace Fuzz.Targets;

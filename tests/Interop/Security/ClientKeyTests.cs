@@ -1,6 +1,5 @@
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop.Security;
 

@@ -1,5 +1,5 @@
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop.Security;

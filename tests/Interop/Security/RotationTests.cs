@@ -1,6 +1,6 @@
 using Etcd.Client;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
+using Etcd.TestKit.Processes;
 using Interop.Servers;
 
 namespace Interop.Security;

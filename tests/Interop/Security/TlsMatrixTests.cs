@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
-using Interop.Servers;
+using Etcd.TestKit.Processes;
 
 namespace Interop.Security;
 

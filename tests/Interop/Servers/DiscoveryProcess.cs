@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Interop.Servers;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Crash.Hosts;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Packaging.Operations;
 

@@ -10,6 +10,7 @@ using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit;
 
 namespace Etcd.Http.Tests.Http2.Support;
 

@@ -1,4 +1,3 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
@@ -7,8 +6,9 @@ using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Proxy.Calls;
 using Etcd.Proxy.Calls.Watching;
+using Etcd.TestKit.Fakes;
 using Google.Protobuf;
-using MemberStream = Etcd.Client.Tests.Fakes.ScriptedStream<Etcd.Grpc.Client.RawMessage, Etcd.Grpc.Client.RawMessage>;
+using MemberStream = Etcd.TestKit.Fakes.ScriptedStream<Etcd.Grpc.Client.RawMessage, Etcd.Grpc.Client.RawMessage>;
 
 namespace Etcd.Proxy.Tests.Calls.Watching;
 

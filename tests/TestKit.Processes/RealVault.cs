@@ -2,12 +2,11 @@ using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Etcd.Cryptography.Certificates;
-using Etcd.TestKit;
 
-namespace Etcd.Encryption.Sources.Tests;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>Vault in its development mode: in memory, on loopback, with TLS.</summary>
-internal sealed class RealVault(Process process, string address, string authority, string unsealKey) : IDisposable
+public sealed class RealVault(Process process, string address, string authority, string unsealKey) : IDisposable
 {
     public const string RootToken = "s3cret-root";
 

@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Etcd.TestKit;
 
-namespace Interop.Servers;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>Debian's etcdctl (3.4.23), pointed at one server.</summary>
 /// <param name="security">TLS flags.</param>
-internal sealed class Etcdctl(string endpoint, string? user = null, params string[] security)
+public sealed class Etcdctl(string endpoint, string? user = null, params string[] security)
 {
     private static readonly Dictionary<string, string> s_environment = new(StringComparer.Ordinal) { ["ETCDCTL_API"] = "3" };
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace Year;
+namespace Etcd.TestKit;
 
 /// <summary>Waits for conditions, long enough for a busy machine.</summary>
-internal static class Wait
+public static class Wait
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
 

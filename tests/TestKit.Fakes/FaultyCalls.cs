@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 
-namespace Etcd.Client.Tests.Fakes;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>Lets a test delay or fail the next unary calls.</summary>
-internal sealed class FaultyCalls : Interceptor
+public sealed class FaultyCalls : Interceptor
 {
     private readonly ConcurrentQueue<Func<Func<Task>, Task>> _next = new();
 

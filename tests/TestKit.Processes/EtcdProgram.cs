@@ -1,9 +1,7 @@
-using Etcd.TestKit;
-
-namespace Interop.Servers;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>The two servers that the tests start.</summary>
-internal static class EtcdProgram
+public static class EtcdProgram
 {
     /// <summary>Set to the path of another server, it takes the place of ours: tests that fail against Debian's etcd are wrong.</summary>
     private const string Override = "ETCD_UNDER_TEST";

@@ -3,21 +3,21 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using static Etcd.Archive.Stores.Tests.ScriptedServer;
+using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
-namespace Etcd.Archive.Stores.Tests;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>The bucket "archive" of Google Cloud Storage and a metadata server, written from the reference of the JSON API.</summary>
-internal sealed class GoogleMock : IDisposable
+public sealed class GoogleMock : IDisposable
 {
     /// <summary>Google's pages have up to 1,000 entries, and may have fewer.</summary>
     private const int PageLength = 2;
 
     private readonly SortedDictionary<string, (JsonNode Fields, string Content)> _objects = new(StringComparer.Ordinal);
 
-    public GoogleMock() => Server = new ScriptedServer(Respond) { MostBodyBytes = int.MaxValue };
+    public GoogleMock() => Server = new ScriptedHttpServer(Respond) { MostBodyBytes = int.MaxValue };
 
-    public ScriptedServer Server { get; }
+    public ScriptedHttpServer Server { get; }
 
     public static string Json(object body, int status = 200) => Response(status, JsonSerializer.Serialize(body));
 

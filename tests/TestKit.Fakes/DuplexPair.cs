@@ -1,9 +1,9 @@
 using System.IO.Pipelines;
 
-namespace Etcd.Tls.Tests.Support;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>Two ends of a connection without sockets.</summary>
-internal sealed class DuplexPair
+public sealed class DuplexPair
 {
     public DuplexPair()
     {

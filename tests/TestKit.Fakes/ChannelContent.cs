@@ -1,10 +1,10 @@
 using System.Net;
 using System.Threading.Channels;
 
-namespace Etcd.Http.Tests.Support;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>A request body that grows while the request runs.</summary>
-internal sealed class ChannelContent(ChannelReader<byte[]> chunks) : HttpContent
+public sealed class ChannelContent(ChannelReader<byte[]> chunks) : HttpContent
 {
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
     {

@@ -1,9 +1,9 @@
 using System.Globalization;
 
-namespace Interop.Servers;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>Which process listens on a port.</summary>
-internal static class Sockets
+public static class Sockets
 {
     /// <summary>Whether that very process listens on the port: what answers there is then no server that somebody else left.</summary>
     public static bool Listens(int processId, int port)

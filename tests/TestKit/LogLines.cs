@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Etcd.Foundation.Logging;
 
-namespace Etcd.Http.Tests.Support;
+namespace Etcd.TestKit;
 
 /// <summary>Keeps log lines: the message, then <c>name=value</c> per field.</summary>
-internal sealed class LogLines : ILogSink
+public sealed class LogLines : ILogSink
 {
     public ConcurrentQueue<string> All { get; } = new();
 

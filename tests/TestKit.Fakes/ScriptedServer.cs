@@ -3,10 +3,10 @@ using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Google.Protobuf;
 
-namespace Etcd.Client.Tests.Fakes;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>A fake server without a network. The test reads and answers every stream that the client opens.</summary>
-internal sealed class ScriptedServer : ICallInvoker
+public sealed class ScriptedServer : ICallInvoker
 {
     private readonly Channel<object> _opened = Channel.CreateUnbounded<object>();
 
@@ -40,7 +40,7 @@ internal sealed class ScriptedServer : ICallInvoker
     }
 }
 
-internal sealed class ScriptedStream<TRequest, TResponse> : IStreamCall<TRequest, TResponse>
+public sealed class ScriptedStream<TRequest, TResponse> : IStreamCall<TRequest, TResponse>
     where TRequest : IMessage
     where TResponse : class, IMessage<TResponse>
 {

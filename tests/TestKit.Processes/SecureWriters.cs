@@ -5,15 +5,13 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
-using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 using Google.Protobuf;
 
-namespace Interop.Security;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>Writers of a cluster with mutual TLS, each with a certificate of its own. No write may fail, and none is repeated.</summary>
 /// <remarks>Two kinds: clients that keep their connections, and curl, which makes a new one for every request.</remarks>
-internal sealed class SecureWriters : IAsyncDisposable
+public sealed class SecureWriters : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<string> _failures = new();

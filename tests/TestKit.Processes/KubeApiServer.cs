@@ -2,12 +2,11 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
-using Etcd.TestKit;
 
-namespace Year;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>A real kube-apiserver that is started once.</summary>
-internal sealed class KubeApiServer : IDisposable
+public sealed class KubeApiServer : IDisposable
 {
     private const string Token = "test-token";
 

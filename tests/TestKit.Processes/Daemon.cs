@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using Etcd.TestKit;
 
-namespace Year;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>A server's process. Nothing restarts it, so one that exits by itself is noticed.</summary>
-internal sealed class Daemon(Process process, string logFile) : IDisposable
+public sealed class Daemon(Process process, string logFile) : IDisposable
 {
     public void MustRun()
     {

@@ -3,13 +3,11 @@ using Etcd.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
-using Etcd.TestKit;
-using Interop.Servers;
 
-namespace Interop;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>Asks a running server for everything that an <c>expected.json</c> of tests/Golden says, and compares.</summary>
-internal sealed class GoldenServer(EtcdProcess server, JsonNode expected)
+public sealed class GoldenServer(EtcdProcess server, JsonNode expected)
 {
     private static readonly CancellationToken s_limit = CancellationToken.None;
 

@@ -1,11 +1,10 @@
 using System.Diagnostics;
-using Etcd.TestKit;
 
-namespace Year;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>The operator's shell: it runs command lines as the manual prints them, in one folder, with our programs.</summary>
 /// <remarks>Each command and its output go to <c>commands.log</c>.</remarks>
-internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> variables)
+public sealed class Shell(string folder, IReadOnlyDictionary<string, string> variables)
 {
     private static readonly TimeSpan s_commandLimit = TimeSpan.FromMinutes(4);
     private static readonly string[] s_programs = ["etcd", "etcdctl", "etcdutl"];

@@ -1,9 +1,9 @@
 using Etcd.Cli;
 
-namespace Etcdutl.Tests;
+namespace Etcd.TestKit;
 
 /// <summary>Makes a page of the manual from the help texts of a program.</summary>
-internal static class CommandReference
+public static class CommandReference
 {
     /// <param name="paths">Commands, without the program's name. Each stands for those below it, too.</param>
     public static string Print<TRun>(Command<TRun> root, string introduction, params string[] paths)

@@ -3,12 +3,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Revocation;
-using Etcd.TestKit;
 
-namespace Etcd.Tls.Tests.Support;
+namespace Etcd.TestKit;
 
 /// <summary>A CA and the files of certificates from it.</summary>
-internal sealed class TestPki : IDisposable
+public sealed class TestPki : IDisposable
 {
     public const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
 
@@ -109,7 +108,7 @@ internal sealed class TestPki : IDisposable
 }
 
 /// <param name="Serial">Hex.</param>
-internal sealed record TestPair(string Cert, string Key, string Serial)
+public sealed record TestPair(string Cert, string Key, string Serial)
 {
     public X509Certificate2 Load() => X509Certificate2.CreateFromPemFile(Cert, Key);
 }

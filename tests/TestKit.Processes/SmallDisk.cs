@@ -1,9 +1,7 @@
-using Etcd.TestKit;
-
-namespace Crash.Hosts;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>A small file system of one member's own, which can be full.</summary>
-internal sealed class SmallDisk : IDisposable
+public sealed class SmallDisk : IDisposable
 {
     // The log alone takes two segments of 64 MB.
     private const string Size = "size=400m";

@@ -3,10 +3,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace Etcd.Http.Tests.Support;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>An HTTP/2 client that writes frames by hand, to do what a well-behaved library would not.</summary>
-internal sealed class RawHttp2 : IDisposable
+public sealed class RawHttp2 : IDisposable
 {
     public const byte Data = 0;
     public const byte Headers = 1;

@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
-using Etcd.TestKit;
 
-namespace Interop.Servers;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>One server process on ports of its own and a data directory that outlives its restarts.</summary>
-internal sealed partial class EtcdProcess : IDisposable
+public sealed partial class EtcdProcess : IDisposable
 {
     private const int SignalTerminate = 15;
     private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(30);

@@ -3,13 +3,11 @@ using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Client;
-using Etcd.TestKit;
-using Interop.Servers;
 
-namespace Etcdutl.Tests.Archive;
+namespace Etcd.TestKit.Processes;
 
 /// <summary>One member that archives into a folder.</summary>
-internal sealed class ArchivingServer : IDisposable
+public sealed class ArchivingServer : IDisposable
 {
     /// <param name="flags">Further flags of the server.</param>
     public ArchivingServer(params string[] flags)

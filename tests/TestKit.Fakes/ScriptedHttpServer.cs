@@ -9,10 +9,10 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Web;
 
-namespace Etcd.Archive.Stores.Tests;
+namespace Etcd.TestKit.Fakes;
 
 /// <param name="Line">Method and target.</param>
-internal sealed record Request(string Line, IReadOnlyDictionary<string, string> Headers, string Body)
+public sealed record Request(string Line, IReadOnlyDictionary<string, string> Headers, string Body)
 {
     public bool IsProbe => (Line + Body).Contains("/.conditional-create", StringComparison.Ordinal);
 
@@ -28,7 +28,7 @@ internal sealed record Request(string Line, IReadOnlyDictionary<string, string> 
 }
 
 /// <summary>An HTTP server on loopback that sends what a test's function returns, as it is, and closes the connection.</summary>
-internal sealed class ScriptedServer : IDisposable
+public sealed class ScriptedHttpServer : IDisposable
 {
     /// <summary>At the end of a response: the connection stays open and silent.</summary>
     public const string Hang = "<hang>";
@@ -38,7 +38,7 @@ internal sealed class ScriptedServer : IDisposable
     private readonly Func<Request, string> _respond;
     private readonly X509Certificate2? _certificate;
 
-    public ScriptedServer(Func<Request, string> respond, X509Certificate2? certificate = null)
+    public ScriptedHttpServer(Func<Request, string> respond, X509Certificate2? certificate = null)
     {
         (_respond, _certificate) = (respond, certificate);
         _listener.Start();

@@ -29,7 +29,7 @@ public sealed class MutualTlsTests(DocumentedFlow flow) : IClassFixture<Document
         Assert.NotEqual(0, Etcdctl(url, "server", "get", "k").ExitCode);
         Assert.NotEqual(0, Curl("server", url + "/health").ExitCode);
         Assert.NotEqual(0, Curl(null, url + "/health").ExitCode);
-        RunningLog.MustSay(() => etcd.Log, "incompatible key usage");
+        Wait.ForText(() => etcd.Log, "incompatible key usage");
     }
 
     private ToolResult Etcdctl(string url, string identity, params string[] arguments) => RealTool.Run(

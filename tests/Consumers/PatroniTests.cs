@@ -9,8 +9,6 @@ namespace Consumers;
 /// <summary>Patroni keeps a PostgreSQL cluster alive with our members as its memory.</summary>
 public sealed class PatroniTests : IDisposable
 {
-    private static readonly TimeSpan s_stepLimit = TimeSpan.FromSeconds(40);
-
     private readonly TempDirectory _folder = new();
     private readonly List<PatroniNode> _nodes = [];
 
@@ -110,15 +108,6 @@ public sealed class PatroniTests : IDisposable
             ", ", JsonNode.Parse(list.Succeeded().Output)!.AsArray().Select(static member => $"{member!["Member"]} {member["Role"]} {member["TL"]}")));
     };
 
-    private async Task WaitForAsync(Func<CancellationToken, Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "")
-    {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        patience.CancelAfter(s_stepLimit);
-        while (!await condition(CancellationToken.None))
-        {
-            if (patience.IsCancellationRequested)
-                Assert.Fail($"waited in vain for {what}\n{string.Join('\n', _nodes.Select(static node => $"{node.Name} said:\n{node.Log}"))}");
-            await Task.Delay(100, CancellationToken.None);
-        }
-    }
+    private Task WaitForAsync(Func<CancellationToken, Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string what = "") =>
+        Wait.UntilAsync(() => holds(Cancellation), what, () => string.Join('\n', _nodes.Select(node => $"{node.Name} said:\n{node.Log}")));
 }

@@ -69,11 +69,8 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
     private ToolResult Export(long revision, string file) =>
         Etcdutl("archive", "export", s_url, file, "--rev", revision.ToString(CultureInfo.InvariantCulture));
 
-    private async Task WaitForRevisionAsync(long revision, string file, TestCluster cluster)
-    {
-        for (var waited = Stopwatch.StartNew(); Export(revision, file) is { ExitCode: not 0 } failed; await Task.Delay(300))
-            Assert.True(waited.Elapsed < s_limit, $"{failed}\n{cluster.Logs}");
-    }
+    private Task WaitForRevisionAsync(long revision, string file, TestCluster cluster) => Wait.UntilAsync(
+        () => Task.FromResult(Export(revision, file) is { ExitCode: not 0 } failed ? $"{failed}" : null), () => cluster.Logs);
 
     /// <summary>The last change of each key that exists, read from the snapshot's records without the store's code.</summary>
     private static IEnumerable<Change> KeysIn(string snapshot)

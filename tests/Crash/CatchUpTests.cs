@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Crash.Hosts;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
@@ -99,9 +98,5 @@ public sealed class CatchUpTests
         }
     }
 
-    private static async Task WaitForLineAsync(MemberProcess member, string line)
-    {
-        for (var time = Stopwatch.StartNew(); !member.Log.Contains(line, StringComparison.Ordinal); await Task.Delay(5))
-            Assert.True(time.Elapsed < TimeSpan.FromSeconds(60), $"{member.Name} does not log \"{line}\":\n{member.Log}");
-    }
+    private static Task WaitForLineAsync(MemberProcess member, string line) => Wait.ForTextAsync(() => member.Log, line);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Crash.Faults;
 using Crash.Hosts;
 using Etcd.Client;
+using Etcd.TestKit;
 
 namespace Crash;
 
@@ -11,7 +12,6 @@ public sealed class FirstStartTests(ITestOutputHelper output)
     private const int Members = 3, WritersPerMember = 16, WritesAfterTheLastStart = 2000;
 
     private static readonly string s_value = new('v', 15_000);
-    private static readonly TimeSpan s_progressLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>Writes that the third founder misses. The largest number fills more than a segment of the log.</summary>
     private static readonly int[] s_headStarts = [0, 1, 500, 5000];
@@ -81,8 +81,7 @@ public sealed class FirstStartTests(ITestOutputHelper output)
     private async Task WaitForWritesAsync(int more)
     {
         int goal = Volatile.Read(ref _written) + more;
-        for (var waited = Stopwatch.StartNew(); Volatile.Read(ref _written) < goal; await Task.Delay(10))
-            Assert.True(waited.Elapsed < s_progressLimit, "the cluster takes no writes");
+        await Wait.UntilAsync(() => Volatile.Read(ref _written) >= goal, "the cluster takes no writes");
     }
 
     private async Task WriteAsync(TestCluster cluster, MemberProcess member, CancellationToken stopping)

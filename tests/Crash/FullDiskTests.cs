@@ -1,6 +1,7 @@
 using Crash.History;
 using Crash.Hosts;
 using Etcd.Client;
+using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 
 namespace Crash;
@@ -42,20 +43,17 @@ public sealed class FullDiskTests
         using EtcdClient client = cluster.Connect(cluster.Members[0], s_progressLimit);
         using var patience = new CancellationTokenSource(2 * s_progressLimit);
         SmallDisk disk = cluster.Members[0].Disk!;
-        while (Directory.GetFiles(disk.Path, "db.tmp.reserve", SearchOption.AllDirectories).Length == 0)
-            await Task.Delay(50, patience.Token);
+        await Wait.UntilAsync(() => Directory.GetFiles(disk.Path, "db.tmp.reserve", SearchOption.AllDirectories).Length != 0);
         for (int i = 0; i < 80; i++)
             await client.Kv.PutAsync($"old/{i}", new string('x', 1 << 20), patience.Token);
         await client.Maintenance.DefragmentAsync(cluster.Members[0].Endpoint, patience.Token); // Nothing is pending, and no page is free.
         disk.Fill();
-        while (await IsWritableAsync(client))
-            await Task.Delay(50, patience.Token);
+        await Wait.UntilAsync(async () => !await IsWritableAsync(client));
 
         long revision = (await client.Kv.DeleteAsync(KeyRange.Prefix("old/"), patience.Token)).Header.Revision;
         await client.Kv.CompactAsync(revision, isPhysical: true, patience.Token);
 
-        while (!await IsWritableAsync(client))
-            await Task.Delay(50, patience.Token);
+        await Wait.UntilAsync(async () => await IsWritableAsync(client));
         Assert.Equal("new", Assert.Single((await client.Kv.RangeAsync(KeyRange.All, patience.Token)).Kvs).Key.ToStringUtf8());
     }
 

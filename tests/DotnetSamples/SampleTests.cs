@@ -1,5 +1,6 @@
 using Etcd.Client;
 using Etcd.Testing;
+using Etcd.TestKit;
 
 namespace DotnetSamples;
 
@@ -46,8 +47,8 @@ public sealed class SampleTests(BuiltSamples samples) : IClassFixture<BuiltSampl
         await client.Kv.PutAsync($"{queue}/first", "", Cancellation);
         using RunningProgram program = samples.Start(sample, flag + etcd.ConnectionString);
         Task working = program.WaitForLineAsync(line);
-        while (!working.IsCompleted && (await client.Kv.RangeAsync(KeyRange.Prefix(queue), Cancellation)).Count < 2)
-            await Task.Delay(50, Cancellation);
+        await Wait.UntilAsync(
+            async () => working.IsCompleted || (await client.Kv.RangeAsync(KeyRange.Prefix(queue), Cancellation)).Count >= 2);
         Assert.False(working.IsCompletedSuccessfully);
 
         await client.Kv.DeleteAsync($"{queue}/first", Cancellation);

@@ -51,7 +51,7 @@ public sealed class AuditTests : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/v3/{path}") { Content = new StringContent(body) };
         using HttpResponseMessage response = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
 
-        await Eventually(() => Lines.Any(line => line.Verb == verb && line.Text("result") == "OK"));
+        await Wait.UntilAsync(() => Lines.Any(line => line.Verb == verb && line.Text("result") == "OK"));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class AuditTests : IDisposable
                 await call.WriteAsync(new StatusRequest(), CancellationToken.None);
                 await Record.ExceptionAsync(async () => await call.ReadAsync(new CancellationToken(canceled: method.Name == "Watch")));
             }
-            await Eventually(() => server.Server.Api.Methods.Methods.All(method =>
+            await Wait.UntilAsync(() => server.Server.Api.Methods.Methods.All(method =>
                 method.Name == "Watch" || listener.Verbs.ContainsKey(method.Path)));
         }
         Assert.Empty(listener.Verbs.Values.Except(Lines.Where(static line => line.Text("user") == "").Select(static line => line.Verb)));
@@ -163,19 +163,12 @@ public sealed class AuditTests : IDisposable
         File.CreateSymbolicLink(_folder.Combine("link"), _folder.Combine("missing/file"));
         File.Move(_folder.Combine("link"), _audit.Path, overwrite: true);
         await server.Client.StatusAsync(PutPath, Put("first"));
-        await Eventually(() => server.Member.Audit!.Status.Problem is not null);
+        await Wait.UntilAsync(() => server.Member.Audit!.Status.Problem is not null);
 
         Assert.Equal(rejects, await server.Client.StatusAsync(PutPath, Put("k")) == EtcdError.AuditUnavailable);
         Assert.Equal(rejects, !(await server.Http.PutAsync("/v2/keys/a?value=1", null)).IsSuccessStatusCode);
         Assert.Equal(rejects ? 0 : 1, (await server.Client.CallAsync<RangeResponse>(RangePath, Get("k"))).Count);
         Assert.Contains("\netcd_audit_failing 1\n", await server.Http.GetStringAsync("/metrics"), StringComparison.Ordinal);
-    }
-
-    private static async Task Eventually(Func<bool> holds)
-    {
-        for (int i = 0; i < 6000 && !holds(); i++)
-            await Task.Delay(10);
-        Assert.True(holds());
     }
 
     private static string Describe(AuditLine line)

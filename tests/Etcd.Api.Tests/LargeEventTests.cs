@@ -62,8 +62,7 @@ public sealed class LargeEventTests
         await using IStreamCall<IMessage, WatchResponse> watch = await server.Client.OpenAsync<WatchResponse>(WatchPath);
         await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Bytes("k"), RangeEnd = Bytes("l"), StartRevision = 1 } }, CancellationToken.None);
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (server.Member.Kv.Watches is var hub && hub.TakenEvents + hub.QueuedEvents <= Kept)
-            await Task.Delay(10, patience.Token);
+        await Wait.UntilAsync(() => server.Member.Kv.Watches is var hub && hub.TakenEvents + hub.QueuedEvents > Kept);
         for (int i = 0; i < 100; i++)
             await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Bytes("other") } }, CancellationToken.None);
 

@@ -60,8 +60,7 @@ public sealed class LargeTransferTests
         using HttpResponseMessage owner = await PostAsync(server, path, call, isChunked: false);
         var leave = new DeleteRangeRequest { Key = (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Kvs.Single().Key };
         Task<HttpResponseMessage> waiting = PostAsync(server, path, call, isChunked: false);
-        while (!waiting.IsCompleted && (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Count < 2)
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => waiting.IsCompleted || (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Count >= 2);
 
         server.Member.Memory.LeaveSessions(SessionKind.Bulk, 100_000);
         using HttpResponseMessage other = await PostAsync(server, "/v3/kv/range", s_large, isChunked: false).WaitAsync(TimeSpan.FromSeconds(30));
@@ -86,8 +85,7 @@ public sealed class LargeTransferTests
         server.Member.Memory.LeaveSessions(SessionKind.Bulk, (6 * NameBytes) + (NameBytes / 2));
 
         Task<HttpResponseMessage> waiting = PostAsync(server, path, call, isChunked: false);
-        while (!waiting.IsCompleted && server.Member.Kv.Watches.WatcherCount == 0)
-            await Task.Delay(10);
+        await Wait.UntilAsync(() => waiting.IsCompleted || server.Member.Kv.Watches.WatcherCount > 0);
         await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, leave);
 
         using HttpResponseMessage next = await waiting;

@@ -26,8 +26,7 @@ public sealed class QuotaTests
             await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(Delete($"k{i}".PadRight(20_000)))));
         await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", new CompactionRequest { Revision = server.Member.Kv.CurrentRevision });
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!(await server.Client.StatusAsync(PutPath, Put("k"))).IsOk)
-            await Task.Delay(20, patience.Token);
+        await Wait.UntilAsync(async () => (await server.Client.StatusAsync(PutPath, Put("k"))).IsOk);
     }
 
     [Fact]
@@ -49,8 +48,7 @@ public sealed class QuotaTests
         var compaction = new CompactionRequest { Revision = server.Member.Kv.CurrentRevision };
         await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", compaction);
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!(await server.Client.StatusAsync(PutPath, put)).IsOk)
-            await Task.Delay(20, patience.Token);
+        await Wait.UntilAsync(async () => (await server.Client.StatusAsync(PutPath, put)).IsOk);
         Assert.Empty(server.Member.Alarms.Get(AlarmType.None));
     }
 }

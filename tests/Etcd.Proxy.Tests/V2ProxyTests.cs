@@ -72,10 +72,10 @@ public sealed class V2ProxyTests
             for (int i = 0; i < 3; i++)
             {
                 next.Release();
-                Assert.Equal($"event {i}", await reader.ReadLineAsync(Cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(10), Cancellation));
+                Assert.Equal($"event {i}", await reader.ReadLineAsync(Cancellation).AsTask().WaitAsync(Wait.Limit, Cancellation));
             }
         }
-        await left.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
+        await left.Task.WaitAsync(Wait.Limit, Cancellation);
     }
 
     [Fact]

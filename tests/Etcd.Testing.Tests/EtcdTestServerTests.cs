@@ -1,5 +1,6 @@
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 
 namespace Etcd.Testing.Tests;
 
@@ -106,8 +107,7 @@ public sealed class EtcdTestServerTests
         Assert.InRange((await client.Lease.TimeToLiveAsync(lease, withKeys: false, Cancellation)).TTL, 599, 601);
         clock.Seconds = 3700;
 
-        while ((await client.Lease.ListAsync(Cancellation)).Leases.Count > 0)
-            await Task.Delay(50, Cancellation);
+        await Wait.UntilAsync(async () => (await client.Lease.ListAsync(Cancellation)).Leases.Count == 0);
     }
 
     [Fact]

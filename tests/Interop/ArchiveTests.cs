@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 using Interop.Servers;
@@ -48,9 +47,5 @@ public sealed class ArchiveTests
         Assert.Equal("plain\n2\n", back.Ctl.Run("get", "plain"));
     }
 
-    private static async Task WaitForAsync(EtcdProcess member, string line)
-    {
-        for (var waited = Stopwatch.StartNew(); !member.Log.Contains(line, StringComparison.Ordinal); await Task.Delay(50))
-            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(90), $"no {line} in\n{member.Log}");
-    }
+    private static Task WaitForAsync(EtcdProcess member, string line) => Wait.ForTextAsync(() => member.Log, line);
 }

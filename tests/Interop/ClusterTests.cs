@@ -135,14 +135,14 @@ public sealed class ClusterTests
         await using (var writers = new SteadyWriters(cluster, 64))
             await writers.WaitForAsync(5400);
         EtcdProcess ours = await AddAsync(cluster, EtcdProgram.Ours, "m2", "--snapshot-catchup-entries", "5");
-        RunningLog.MustSay(() => ours.Log, "applied snapshot");
+        Wait.ForText(() => ours.Log, "applied snapshot");
         await AssertHasV2KeyAsync(ours, v2);
         await cluster.AssertOneHashAsync();
         Assert.Contains("Leadership transferred", cluster.Leader().Ctl.Run("move-leader", $"{ProcessCluster.IdOf(ours):x}"), StringComparison.Ordinal);
         await using (var writers = new SteadyWriters(cluster, 16))
             await writers.WaitForAsync(300);
         EtcdProcess debians = await AddAsync(cluster, debian, "m3");
-        RunningLog.MustSay(() => debians.Log, "applied snapshot");
+        Wait.ForText(() => debians.Log, "applied snapshot");
         await AssertHasV2KeyAsync(debians, v2);
         await cluster.AssertOneHashAsync();
         debians.Stop(); // What it was given must also be a directory that it starts from.

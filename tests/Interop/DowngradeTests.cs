@@ -35,8 +35,7 @@ public sealed class DowngradeTests
     private static async Task WaitForVersionsAsync(EtcdProcess member, string expected)
     {
         using var http = new HttpClient();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!(await http.GetStringAsync(new Uri($"http://{member.Endpoint}/version"))).Contains(expected, StringComparison.Ordinal))
-            await Task.Delay(50, patience.Token);
+        var url = new Uri($"http://{member.Endpoint}/version");
+        await Wait.ForAsync(() => http.GetStringAsync(url), versions => versions.Contains(expected, StringComparison.Ordinal), expected);
     }
 }

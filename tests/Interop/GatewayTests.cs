@@ -104,10 +104,10 @@ public sealed class GatewayTests : IDisposable
                 string[] flags = ["--discovery-srv", "example.test", "--discovery-srv-name", "blue", "--endpoints", "127.0.0.1:1"];
                 string wrapped = MountedProgram.Wrap(_folder, program, resolver);
                 using var gateway = new FrontProcess(wrapped, "gateway", [.. flags, "--insecure-discovery"]);
-                RunningLog.MustSay(() => gateway.Log, "m1.example.test");
+                Wait.ForText(() => gateway.Log, "m1.example.test");
                 Assert.Equal("OK", gateway.Ctl.Run("put", "a", "1").Trim());
                 using var strict = new FrontProcess(wrapped, "gateway", flags);
-                RunningLog.MustSay(() => strict.Log, "\"endpoints\":[\"127.0.0.1:1\"]");
+                Wait.ForText(() => strict.Log, "\"endpoints\":[\"127.0.0.1:1\"]");
             }
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Etcd.Client;
@@ -149,9 +148,9 @@ public sealed class GrpcProxyTests : IDisposable
         string name = Environment.MachineName;
         string both = $"0, started, {name}, , 127.0.0.1:1, false\n0, started, {name}, , 127.0.0.1:2, false\n";
         foreach (FrontProcess proxy in new[] { theirs, ours })
-            WaitFor(() => string.Concat(proxy.Ctl.Run("member", "list").Split('\n', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal).Select(static line => line + "\n")) == both);
+            Wait.Until(() => string.Concat(proxy.Ctl.Run("member", "list").Split('\n', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal).Select(static line => line + "\n")) == both);
         Assert.Equal(143, ours.Stop());
-        WaitFor(() => theirs.Ctl.Run("member", "list") == $"0, started, {name}, , 127.0.0.1:1, false\n");
+        Wait.Until(() => theirs.Ctl.Run("member", "list") == $"0, started, {name}, , 127.0.0.1:1, false\n");
 
         using FrontProcess alone = StartProxy(member);
         Assert.Equal($"0, started, {name}, , 127.0.0.1:23790, false\n", alone.Ctl.Run("member", "list"));
@@ -306,22 +305,10 @@ public sealed class GrpcProxyTests : IDisposable
     /// <summary>Waits until a metric has that value in all places together.</summary>
     private static async Task WaitForMetricAsync(IEnumerable<string> places, string name, int value)
     {
-        long started = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            string[] pages = await Task.WhenAll(places.Select(static place => GetAsync(place, "/metrics")));
-            double sum = pages.SelectMany(static page => page.Split('\n')).Where(line => line.StartsWith(name + " ", StringComparison.Ordinal)).Sum(static line => double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
-            if (sum == value)
-                return;
-            Assert.True(Stopwatch.GetElapsedTime(started) < s_patience, $"{name} is {sum}, not {value}");
-            await Task.Delay(20, Cancellation);
-        }
-    }
+        await Wait.ForAsync(SumAsync, sum => sum == value, $"{name} is not {value}");
 
-    private static void WaitFor(Func<bool> isSo)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (!isSo())
-            Assert.True(Stopwatch.GetElapsedTime(started) < s_patience);
+        async Task<double> SumAsync() => (await Task.WhenAll(places.Select(static place => GetAsync(place, "/metrics"))))
+            .SelectMany(static page => page.Split('\n')).Where(line => line.StartsWith(name + " ", StringComparison.Ordinal))
+            .Sum(static line => double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
     }
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop;
 
@@ -76,15 +75,7 @@ public sealed class MixedAuthenticationTests
         }
     }
 
-    private static async Task SoonAsync(string otherwise, Func<bool> holds)
-    {
-        DateTime deadline = DateTime.UtcNow + s_patience;
-        while (!holds())
-        {
-            Assert.True(DateTime.UtcNow < deadline, otherwise);
-            await Task.Delay(200);
-        }
-    }
+    private static Task SoonAsync(string otherwise, Func<bool> holds) => Wait.UntilAsync(holds, otherwise);
 
     /// <summary>In the order of the members.</summary>
     private static JsonNode[] Status(ProcessCluster cluster) =>

@@ -152,8 +152,7 @@ public sealed class MixedVerdictTests
         Assert.False(await IsAcceptedAsync(ours, "maintenance/downgrade", """{"action":"ENABLE","version":"3.4"}"""));
         foreach (string command in (string[])["user add root:secret", "user grant-role root root", "auth enable"])
             ours.Ctl.Run(command.Split(' '));
-        while (!ours.Log.Contains("capabilities of all members", StringComparison.Ordinal))
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+        await Wait.UntilAsync(() => ours.Log.Contains("capabilities of all members", StringComparison.Ordinal));
 
         string token = "";
         foreach ((EtcdProcess issuer, EtcdProcess other) in new[] { (ours, go), (go, ours) })

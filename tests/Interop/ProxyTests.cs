@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop;
 
@@ -29,7 +28,7 @@ public sealed class ProxyTests : IDisposable
         foreach (string value in new[] { "1", "2" })
         {
             await PutAsync(client, "/v2/keys/foo", value);
-            string? line = await events.ReadLineAsync(Cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
+            string? line = await events.ReadLineAsync(Cancellation).AsTask().WaitAsync(Wait.Limit, Cancellation);
             Assert.Equal(value, (string?)JsonNode.Parse(line!)!["node"]!["value"]);
         }
 

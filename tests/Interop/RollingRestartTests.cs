@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 using Interop.Servers;
 
@@ -66,8 +67,7 @@ public sealed class RollingRestartTests : IDisposable
         await PostAnywhereAsync("v3/lock/lock", Lock, Json);
         Task<string> waiting = PostAsync(_cluster.Members[0], "v3/lock/lock", Lock, Json);
         using var client = new EtcdClient(_cluster.Members[1].Endpoint);
-        while (await CountWaitersAsync() < 2 && !waiting.IsCompleted)
-            await Task.Delay(10, Cancellation);
+        await Wait.UntilAsync(async () => await CountWaitersAsync() >= 2 || waiting.IsCompleted);
 
         _cluster.Members[0].Stop();
 

@@ -6,8 +6,6 @@ namespace Packaging;
 /// <summary>Servers of one test, as processes with a folder of their own.</summary>
 internal sealed class Servers : IDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
-
     private readonly TempDirectory _folder = new();
     private readonly List<Process> _processes = [];
 
@@ -33,24 +31,18 @@ internal sealed class Servers : IDisposable
     public Task WaitForAsync(string url, string text) =>
         WaitAsync(async () => (await Http.GetStringAsync(url, Cancelled)).Contains(text, StringComparison.Ordinal), $"{url} says {text}");
 
-    public static async Task WaitAsync(Func<Task<bool>> condition, string what)
+    /// <summary>Waits for a condition that asks a server which may still be starting.</summary>
+    public static Task WaitAsync(Func<Task<bool>> condition, string what) => Wait.UntilAsync(async () =>
     {
-        var since = Stopwatch.StartNew();
-        while (true)
+        try
         {
-            try
-            {
-                if (await condition())
-                    return;
-            }
-            catch (HttpRequestException) when (since.Elapsed < s_limit)
-            {
-                // It is still starting.
-            }
-            Assert.True(since.Elapsed < s_limit, "not after a minute: " + what);
-            await Task.Delay(200, Cancelled);
+            return await condition() ? null : what;
         }
-    }
+        catch (HttpRequestException failure)
+        {
+            return $"{what}: {failure.Message}";
+        }
+    });
 
     public void Dispose()
     {

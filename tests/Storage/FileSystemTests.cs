@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
@@ -94,14 +93,14 @@ public sealed class FileSystemTests
         using var member = new EtcdProcess(EtcdProgram.Ours, volume.Combine("data"));
         member.Start();
         await PutKeysAsync(member);
-        await WaitUntilAsync(member, () => Task.FromResult(File.Exists(volume.Combine("data/member/snap/db.tmp.reserve"))));
+        await Wait.UntilAsync(() => File.Exists(volume.Combine("data/member/snap/db.tmp.reserve")), log: () => member.Log);
         using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [member.Endpoint], RequestTimeout = s_requestLimit });
         int acknowledged = 0;
         // This driver reports a full disk only at the sync, and a failed sync stops the member.
         bool stops = kind == "fuse";
 
         volume.Fill();
-        await WaitUntilAsync(member, async () => !await TryPutAsync());
+        await Wait.UntilAsync(async () => !await TryPutAsync(), log: () => member.Log);
         if (stops)
             member.WaitForEnd();
         else
@@ -109,7 +108,7 @@ public sealed class FileSystemTests
         volume.MakeRoom();
         if (stops)
             member.Start();
-        await WaitUntilAsync(member, TryPutAsync);
+        await Wait.UntilAsync(TryPutAsync, log: () => member.Log);
         await AssertKeysAfterAKillAsync(member);
         Assert.InRange((await client.Kv.GetAsync("more", Cancellation))!.Version, acknowledged, acknowledged + (stops ? 1 : 0));
 
@@ -164,14 +163,5 @@ public sealed class FileSystemTests
         while (await lines.ReadLineAsync(Cancellation) is { } line)
             await saved.WriteAsync(Convert.FromBase64String((string)JsonNode.Parse(line)!["result"]!["blob"]!), Cancellation);
         Assert.True(saved.Length > Keys * ValueBytes);
-    }
-
-    private static async Task WaitUntilAsync(EtcdProcess member, Func<Task<bool>> holds)
-    {
-        for (long started = Stopwatch.GetTimestamp(); !await holds(); await Task.Delay(5, Cancellation))
-        {
-            if (Stopwatch.GetElapsedTime(started) > TimeSpan.FromMinutes(1))
-                Assert.Fail(member.Log);
-        }
     }
 }

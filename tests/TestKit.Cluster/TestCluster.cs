@@ -71,21 +71,8 @@ public sealed class TestCluster : IAsyncDisposable
     public async Task<Member> WaitForLeaderAsync()
     {
         Member? leader = null;
-        await WaitUntilAsync(() => (leader = Leader) is not null, "no leader");
+        await Wait.UntilAsync(() => (leader = Leader) is not null, "no leader");
         return leader!;
-    }
-
-    /// <summary>Polls until something holds.</summary>
-    /// <exception cref="TimeoutException">It did not within half a minute.</exception>
-    public static async Task WaitUntilAsync(Func<bool> holds, string otherwise)
-    {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!holds())
-        {
-            if (patience.IsCancellationRequested)
-                throw new TimeoutException(otherwise);
-            await Task.Delay(10, CancellationToken.None);
-        }
     }
 
     public async ValueTask DisposeAsync()

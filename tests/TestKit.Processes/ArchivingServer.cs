@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
@@ -49,12 +48,11 @@ public sealed class ArchivingServer : IDisposable
     public async Task<Timeline> WaitAsync(Func<Timeline, bool> isDone)
     {
         using IObjectStore store = ObjectStores.Open(Url);
-        for (long started = Stopwatch.GetTimestamp(); ; await Task.Delay(25))
-        {
-            if (await Timeline.ReadAllAsync(store, CancellationToken.None) is [.., var last] && isDone(last))
-                return last;
-            Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(2), $"the archive does not get there\n{Server.Log}");
-        }
+        IReadOnlyList<Timeline> all = [];
+        await Wait.UntilAsync(
+            async () => (all = await Timeline.ReadAllAsync(store, CancellationToken.None)) is [.., var last] && isDone(last),
+            "the archive does not get there", () => Server.Log);
+        return all[^1];
     }
 
     public void Dispose()

@@ -10,8 +10,6 @@ namespace Crash.Hosts;
 /// </code></remarks>
 internal sealed class SlowLine : IDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
-
     private readonly string _line;
     private readonly string _network;
     private readonly string _detour;
@@ -69,7 +67,7 @@ internal sealed class SlowLine : IDisposable
         TestNetwork.Ip("link", "add", _detour, "type", "bridge");
         TestNetwork.Ip("link", "set", _detour, "up");
         Start("vde_switch", "--hub", "--tap", _near, "--sock", socket);
-        WaitFor(() => File.Exists(Path.Combine(socket, "ctl")), "vde_switch does not listen");
+        Wait.Until(() => File.Exists(Path.Combine(socket, "ctl")), "vde_switch does not listen");
         Start("wirefilter", "-v", $"{socket}:tap://{_far}", "-d", delay, "-l", lossPercent.ToString(CultureInfo.InvariantCulture));
         TestNetwork.Ip("link", "set", _near, "master", _detour, "up");
         TestNetwork.Ip("link", "set", _far, "master", _network, "up");
@@ -85,15 +83,4 @@ internal sealed class SlowLine : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         })!);
-
-    private static void WaitFor(Func<bool> condition, string problem)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            if (Stopwatch.GetElapsedTime(started) > s_limit)
-                throw new TimeoutException(problem);
-            Thread.Sleep(5);
-        }
-    }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Crash.Faults;
 using Etcd.Client;
@@ -12,7 +11,6 @@ namespace Crash.Hosts;
 /// <summary>Members on hosts of their own that together are one cluster.</summary>
 internal sealed class TestCluster : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly EtcdCredentials s_root = new("root", "secret of root");
 
     private readonly TempDirectory _folder = new();
@@ -257,24 +255,19 @@ internal sealed class TestCluster : IDisposable
         _folder.Dispose();
     }
 
-    private async Task WaitForAsync(Func<Task<bool>> attempt, string problem)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (true)
+    private Task WaitForAsync(Func<Task<bool>> attempt, string problem) => Wait.UntilAsync(
+        async () =>
         {
             try
             {
-                if (await attempt())
-                    return;
+                return await attempt() ? null : problem;
             }
             catch (Exception notYet) when (notYet is EtcdClientException or OperationCanceledException)
             {
-                if (Stopwatch.GetElapsedTime(started) > s_patience)
-                    throw new TimeoutException($"{problem}: {notYet.Message}\n{Logs}", notYet);
+                return $"{problem}: {notYet.Message}";
             }
-            await Task.Delay(50);
-        }
-    }
+        },
+        () => Logs);
 
     private static string Tail(string log) => log.Length > 6000 ? log[^6000..] : log;
 }

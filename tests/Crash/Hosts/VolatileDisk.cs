@@ -67,7 +67,7 @@ internal sealed partial class VolatileDisk : IDisposable
     private static void Unmount(string path)
     {
         // A loop device may release its image a moment after it was unmounted.
-        Assert.True(SpinWait.SpinUntil(() => Run("umount", path).ExitCode == 0, TimeSpan.FromSeconds(30)), $"{path} stays busy");
+        Wait.Until(() => Run("umount", path).ExitCode == 0, $"{path} stays busy");
         // `ip netns exec` has given the other members copies of the mount. Deleting the mount point unmounts those too.
         Directory.Delete(path);
     }

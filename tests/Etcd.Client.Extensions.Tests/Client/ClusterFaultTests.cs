@@ -1,6 +1,7 @@
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Testing;
+using Etcd.TestKit;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 
 namespace Etcd.Client.Extensions.Tests.Client;
@@ -61,7 +62,7 @@ public sealed class ClusterFaultTests
         await RejectedAsync(EtcdError.PermissionDenied, writer.LockAsync("other", new() { TimeToLive = s_hour }, Cancellation));
         await RejectedAsync(EtcdError.PermissionDenied, writer.RunAsLeaderAsync("other", work.RunAsync, null, Cancellation));
         await RejectedAsync(EtcdError.AuthFailed, stranger.RunAsLeaderAsync("other", work.RunAsync, null, Cancellation));
-        await UntilAsync(async () => (await root.Lease.ListAsync(Cancellation)).Leases.Count == 0);
+        await Wait.UntilAsync(async () => (await root.Lease.ListAsync(Cancellation)).Leases.Count == 0);
 
         await writer.Kv.PutAsync("allowed", "v", s_hour, Cancellation);
         Assert.NotEqual(0, (await root.Kv.GetAsync("allowed", Cancellation))!.Lease);

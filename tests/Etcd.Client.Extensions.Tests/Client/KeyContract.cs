@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 using static Etcd.Protocol.Rpc.Compare.Types;
@@ -214,7 +215,7 @@ public abstract partial class KeyContract : IAsyncDisposable
         _client.Dispose();
     }
 
-    private Task LeasesAsync(int count) => UntilAsync(async () => (await _client.Lease.ListAsync(Cancellation)).Leases.Count == count);
+    private Task LeasesAsync(int count) => Wait.UntilAsync(async () => (await _client.Lease.ListAsync(Cancellation)).Leases.Count == count);
 
     internal sealed record Job(string Name);
 

@@ -1,4 +1,3 @@
-using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit.Fakes;
@@ -79,9 +78,16 @@ public class SilentServerTests
     {
         Session session = await Session.StartAsync(_client, Ttl, Cancelled);
         await LostAsync(session);
-        IsSilent = true;
+        List<string> calls = [];
+        _server.OnUnary = (path, _) =>
+        {
+            calls.Add(path);
+            return null;
+        };
 
-        await session.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(3), Cancelled); // The server would be asked for 5 s.
+        await session.DisposeAsync();
+
+        Assert.Empty(calls);
     }
 
     [Fact]

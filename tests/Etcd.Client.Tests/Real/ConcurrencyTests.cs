@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Real;
@@ -52,12 +53,12 @@ public class ConcurrencyTests(RealEtcdFixture fixture)
         await new EtcdMutex(holder, "lock/cancel").LockAsync(Cancelled);
         using var giveUp = new CancellationTokenSource();
         Task waiting = new EtcdMutex(waiter, "lock/cancel").LockAsync(giveUp.Token);
-        await UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/cancel/"), Cancelled)).Kvs.Count == 2);
+        await Wait.UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/cancel/"), Cancelled)).Kvs.Count == 2);
 
         await giveUp.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/cancel/"), Cancelled)).Kvs.Count == 1);
+        await Wait.UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/cancel/"), Cancelled)).Kvs.Count == 1);
     }
 
     // The key may be written although the answer came too late: a key without a session would block all others.
@@ -75,7 +76,7 @@ public class ConcurrencyTests(RealEtcdFixture fixture)
             await giveUp.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         }
-        await UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/late/"), Cancelled)).Kvs.Count == 1);
+        await Wait.UntilAsync(async () => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/late/"), Cancelled)).Kvs.Count == 1);
     }
 
     [Fact]
@@ -174,12 +175,6 @@ public class ConcurrencyTests(RealEtcdFixture fixture)
                 return value;
         }
         return "";
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        while (!await condition())
-            await Task.Delay(10, Cancelled);
     }
 
     private static ByteString Text(string text) => ByteString.CopyFromUtf8(text);

@@ -71,7 +71,7 @@ public sealed class RealFileSystemTests : IDisposable
 
         map.Dispose();
         // A process that another test starts shares the map until its exec.
-        Assert.True(SpinWait.SpinUntil(() => !file.HasOtherUsers, TimeSpan.FromSeconds(10)));
+        Wait.Until(() => !file.HasOtherUsers);
         file.FreeSlowly(CancellationToken.None);
         Assert.InRange(file.Length, 0, Bytes / 4);
     }

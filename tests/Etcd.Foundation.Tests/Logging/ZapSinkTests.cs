@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
 
 namespace Etcd.Foundation.Tests.Logging;
 
@@ -49,7 +50,7 @@ public sealed class ZapSinkTests
         {
             for (int i = 0; i < Lines; i++)
                 sink.Write(LogLevel.Info, s_time, "room", new string('x', 10_000), []);
-        }, TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        }, TestContext.Current.CancellationToken).WaitAsync(Wait.Limit, TestContext.Current.CancellationToken);
         Assert.Equal("the output does not keep up, or does not respond", sink.Loss.Failure);
 
         hung.Responds.Set();

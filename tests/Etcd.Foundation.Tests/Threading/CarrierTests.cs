@@ -1,4 +1,5 @@
 using Etcd.Foundation.Threading;
+using Etcd.TestKit;
 
 namespace Etcd.Foundation.Tests.Threading;
 
@@ -155,7 +156,7 @@ public sealed class CarrierTests : IDisposable
                 step();
             hasBegun = true;
         });
-        Assert.True(SpinWait.SpinUntil(() => loop.IsAsleep, s_patience));
+        Wait.Until(() => loop.IsAsleep);
         return loop;
     }
 

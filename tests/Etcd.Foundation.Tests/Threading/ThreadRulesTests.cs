@@ -43,7 +43,7 @@ public sealed class ThreadRulesTests
             if (isCarried)
                 loop.Stop();
         });
-        Assert.True(SpinWait.SpinUntil(() => loop.IsAsleep, s_patience));
+        Wait.Until(() => loop.IsAsleep);
         isCarried = true;
         var socket = new Thread(() => Carrier.Run(loop)) { IsBackground = true };
         socket.Start();

@@ -11,6 +11,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Hosting.Tests.Certificates;
@@ -55,11 +56,11 @@ public sealed class IssuedListTests
         await cluster.StopAsync("b");
         File.Delete(cluster.PathOf("b", "ssl/peer-key.pem"));
         await cluster.StartAsync("b");
-        await ManagedCluster.UntilAsync(async () => !(await ListAsync(root)).KeysOf(Holder.Member("b", b)).Contains(before));
+        await Wait.UntilAsync(async () => !(await ListAsync(root)).KeysOf(Holder.Member("b", b)).Contains(before));
 
         await cluster.StopAsync("b");
         await root.Cluster.RemoveAsync(b, Cancellation);
-        await ManagedCluster.UntilAsync(async () => (await ListAsync(root)).Entries.Count() == 2);
+        await Wait.UntilAsync(async () => (await ListAsync(root)).Entries.Count() == 2);
     }
 
     [Fact]
@@ -135,7 +136,7 @@ public sealed class IssuedListTests
             await renewed.Cluster.ListAsync(isSerializable: true, Cancellation);
         }
 
-        Task RotateUntilAsync(Func<RotateResponse, bool> holds) => ManagedCluster.UntilAsync(async () =>
+        Task RotateUntilAsync(Func<RotateResponse, bool> holds) => Wait.UntilAsync(async () =>
         {
             using EtcdClient fresh = cluster.RootOf("a");
             return holds(await fresh.Maintenance.RotateCasAsync(new RotateRequest { Generation = 2 }, Cancellation));

@@ -4,6 +4,7 @@ using Etcd.Client;
 using Etcd.Hosting.Tests.Joining;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Joining;
+using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -28,7 +29,7 @@ public sealed class OpenConnectionTests
         list.AddEntry(shown);
         Publish();
 
-        await ManagedCluster.UntilAsync(() => IsRejectedAsync(() => root.Maintenance.RenewCertificateAsync(token)));
+        await Wait.UntilAsync(() => IsRejectedAsync(() => root.Maintenance.RenewCertificateAsync(token)));
         Assert.True(await IsRejectedAsync(() => root.Maintenance.IssueCertificateAsync("app", "", token)));
         Assert.True(await IsRejectedAsync(() => root.Maintenance.RotateCasAsync(new RotateRequest(), token)));
         Assert.True(await IsRejectedAsync(() => root.Cluster.InviteAsync(new InviteRequest { Name = "b" }, token)));

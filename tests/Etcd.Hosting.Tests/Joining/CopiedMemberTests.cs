@@ -41,7 +41,7 @@ public sealed class CopiedMemberTests
         Edit(cluster, "moved", ($":{moved.Client}", $":{cluster.PortsOf("third").Client}"));
         cluster.Adjust += options => options.Member.MovedFrom = url;
         await cluster.StartAsync("moved").WaitAsync(TimeSpan.FromMinutes(1));
-        await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync())[1].PeerURLs[0] != url);
+        await Wait.UntilAsync(async () => (await cluster.MembersAsync())[1].PeerURLs[0] != url);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class CopiedMemberTests
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         await cluster.AddAsync("b");
         ulong id = (await cluster.MembersAsync())[1].ID;
-        await ManagedCluster.UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await File.ReadAllTextAsync(cluster.PathOf("b", "ssl/member.state"))).Contains("running", StringComparison.Ordinal));
         Directory.CreateDirectory(cluster.PathOf("copy"));
         string[] files = [cluster.PathOf("b", "ca"), cluster.PathOf("b", "ssl"), cluster.PathOf("b", "etcd.yaml")];
@@ -68,7 +68,7 @@ public sealed class CopiedMemberTests
         await cluster.StopAsync("b");
         using var stopAgain = new CancellationTokenSource();
         start = cluster.StartAsync("copy", stopAgain.Token);
-        await ManagedCluster.UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await cluster.MembersAsync()).All(member => member.ID != id) || cluster.Log.Split($"was seen running at {url}").Length > 2);
 
         Assert.Contains(await cluster.MembersAsync(), member => member.ID == id);

@@ -3,6 +3,7 @@ using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
+using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Joining;
 
@@ -34,7 +35,7 @@ public sealed class InitTests
             .UseTls(cluster.PathOf("a", "ssl/ca.pem"), cluster.PathOf("a", "ssl/server.pem"), cluster.PathOf("a", "ssl/server-key.pem")));
         Task starting = cluster.StartAsync("a");
 
-        await ManagedCluster.UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await Assert.ThrowsAsync<EtcdClientException>(() => nobody.Kv.PutAsync("k", "v", Cancellation))).Description
                 == "etcdserver: permission denied");
 

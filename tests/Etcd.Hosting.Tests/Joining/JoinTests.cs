@@ -29,7 +29,7 @@ public sealed class JoinTests
         await Task.WhenAll(cluster.JoinAsync("b", tokens[0]), cluster.JoinAsync("c", tokens[1]));
         await Task.WhenAll(cluster.StartAsync("b"), cluster.StartAsync("c"));
 
-        await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => member.Name.Length > 0));
+        await Wait.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => member.Name.Length > 0));
         Assert.Equal(
             [("a", false), ("b", true), ("c", true)], (await cluster.MembersAsync()).Select(static one => (one.Name, one.IsLearner)));
         Assert.Equal((TimeSpan.FromHours(48), 4), (cluster.OptionsOf("c").CertificateLifetime, cluster.OptionsOf("c").MaxLearners));
@@ -47,7 +47,7 @@ public sealed class JoinTests
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         string token = await cluster.InviteAsync("b"), expired = await cluster.InviteAsync("b", ttlMs: 1);
-        await ManagedCluster.UntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > Invitation.Parse(expired).Expires));
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > Invitation.Parse(expired).Expires);
 
         await RejectedAsync(cluster.JoinAsync("b", expired), "the token expired at");
         await RejectedAsync(cluster.JoinAsync("b", token[..^9]), "cut off");
@@ -133,7 +133,7 @@ public sealed class JoinTests
         await ManagedCluster.UntilSuccessAsync(() => root.Cluster.RemoveAsync(id, Cancellation));
         await UntilEndpointsAsync(a);
 
-        Task UntilEndpointsAsync(string urls) => ManagedCluster.UntilAsync(
+        Task UntilEndpointsAsync(string urls) => Wait.UntilAsync(
             () => Task.FromResult(File.ReadLines(cluster.PathOf("a", "etcdctl.env")).Contains(OperatorEndpoints.LineOf(urls.Split(',')))));
     }
 
@@ -204,7 +204,7 @@ public sealed class JoinTests
         await cluster.AddAsync("b");
         ulong first = (await cluster.MembersAsync()).Single(static member => member.IsLearner).ID;
 
-        await ManagedCluster.UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is EtcdClientException running
             && running.Description.StartsWith("b is a member of the cluster and is running", StringComparison.Ordinal));
         await cluster.WipeAsync("b");
@@ -286,7 +286,7 @@ public sealed class JoinTests
         await cluster.InitAsync("a");
         // A cluster that this server begins has a version that 3.5 cannot join.
         using (var first = new GoMember(cluster.PathOf("a", "etcd.yaml")))
-            await ManagedCluster.UntilAsync(() => Task.FromResult(first.Log.Contains("cluster version is updated")));
+            await Wait.UntilAsync(() => first.Log.Contains("cluster version is updated"));
         await cluster.StartAsync("a");
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
         using var go = new GoMember(cluster.PathOf("b", "etcd.yaml"));

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Text;
 using Etcd.App.Commands;
 using Etcd.Client;
@@ -44,13 +43,7 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         return Encoding.UTF8.GetString(output.ToArray());
     }
 
-    public static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        for (var waited = Stopwatch.StartNew(); !await holds(); await Task.Delay(50, Cancellation))
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), "the condition never held");
-    }
-
-    public static Task UntilSuccessAsync(Func<Task> attempt) => UntilAsync(async () => await Record.ExceptionAsync(attempt) is null);
+    public static Task UntilSuccessAsync(Func<Task> attempt) => Wait.UntilAsync(async () => await Record.ExceptionAsync(attempt) is null);
 
     public string PathOf(string folder, string file = "") => Path.Combine(_root.Path, folder, file);
 
@@ -72,7 +65,7 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
     {
         await JoinAsync(name, await InviteAsync(name));
         await StartAsync(name);
-        await UntilAsync(() => Task.FromResult(File.ReadAllText(PathOf("a", "ssl/member.state")).Contains($":{PortsOf(name).Peer}\n")));
+        await Wait.UntilAsync(() => File.ReadAllText(PathOf("a", "ssl/member.state")).Contains($":{PortsOf(name).Peer}\n"));
     }
 
     public ServerOptions OptionsOf(string folder)
@@ -115,7 +108,7 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         return [.. (await root.Cluster.ListAsync(isSerializable: true, Cancellation)).Members.OrderBy(static member => member.Name)];
     }
 
-    public Task UntilLoggedAsync(string text) => UntilAsync(() => Task.FromResult(Log.Contains(text, StringComparison.Ordinal)));
+    public Task UntilLoggedAsync(string text) => Wait.UntilAsync(() => Log.Contains(text, StringComparison.Ordinal));
 
     public async ValueTask DisposeAsync()
     {

@@ -11,6 +11,7 @@ using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Joining;
 
@@ -116,13 +117,13 @@ public sealed class RejoinTests
         await cluster.InitAsync("a");
         await cluster.StartAsync("a");
         await cluster.AddAsync("c");
-        await ManagedCluster.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
+        await Wait.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
         // Without a leader, b gets no data.
         await cluster.StopAsync("c");
         using EtcdClient root = cluster.RootOf("a");
         string atA = $"https://127.0.0.1:{cluster.PortsOf("a").Client}";
-        await ManagedCluster.UntilAsync(async () => (await root.Maintenance.StatusAsync(atA, Cancellation)).Leader == 0);
+        await Wait.UntilAsync(async () => (await root.Maintenance.StatusAsync(atA, Cancellation)).Leader == 0);
         Task start = cluster.StartAsync("b");
         string[] files = [.. ((string[])["ca.pem", "client.pem", "client-key.pem"]).Select(name => cluster.PathOf("a", $"client/{name}"))];
         var options = new EtcdClientOptions
@@ -133,7 +134,7 @@ public sealed class RejoinTests
         using var client = new EtcdClient(options.UseTls(files[0], files[1], files[2]));
 
         string failure = "";
-        await ManagedCluster.UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             failure = $"{await Record.ExceptionAsync(() => client.Kv.GetStringAsync("key", Cancellation))}";
             return !failure.Contains("refused", StringComparison.OrdinalIgnoreCase); // Until it listens.
@@ -154,14 +155,14 @@ public sealed class RejoinTests
         await cluster.InitAsync("a");
         await cluster.StartAsync("a");
         await cluster.AddAsync("b");
-        await ManagedCluster.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
+        await Wait.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
         await cluster.AddAsync("c");
         using EtcdClient root = cluster.RootOf("c");
         string value = new('x', 20_000);
         await ManagedCluster.UntilSuccessAsync(() => root.Kv.PutAsync("key", value, Cancellation));
         string path = cluster.PathOf("c", "data/member/snap/db");
         using IFile database = RealFileSystem.Instance.OpenFile(path, FileOpenMode.ReadWrite);
-        await ManagedCluster.UntilAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             byte[] content = new byte[database.Length];
             database.Read(0, content);
@@ -192,7 +193,7 @@ public sealed class RejoinTests
 
         File.Delete(cluster.PathOf("b", "ssl/peer.pem"));
 
-        await ManagedCluster.UntilAsync(() => Task.FromResult(File.Exists(cluster.PathOf("b", "ssl/peer.pem"))));
+        await Wait.UntilAsync(() => File.Exists(cluster.PathOf("b", "ssl/peer.pem")));
         await Task.WhenAll(cluster.StartAsync("a"), start).WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
     }
 
@@ -288,7 +289,7 @@ public sealed class RejoinTests
         await cluster.StartAsync("a");
         await Task.WhenAll(cluster.JoinAsync("b", await cluster.InviteAsync("b")), cluster.JoinAsync("c", await cluster.InviteAsync("c")));
         await Task.WhenAll(cluster.StartAsync("b"), cluster.StartAsync("c"));
-        await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => !member.IsLearner));
+        await Wait.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => !member.IsLearner));
         ulong former = (await cluster.MembersAsync())[0].ID;
         await cluster.StopAsync("c");
         using (EtcdClient writer = cluster.RootOf("a"))

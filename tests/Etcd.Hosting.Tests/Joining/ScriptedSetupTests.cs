@@ -93,7 +93,7 @@ public sealed class ScriptedSetupTests
             await root.Auth.RoleGrantPermissionAsync(IssuedList.RoleName, Permission.Types.Type.Read, entry, Cancellation);
         string[] tokens = [await cluster.InviteAsync("b"), await cluster.InviteAsync("b"), await cluster.InviteAsync("c")];
         Assert.DoesNotContain((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm, line => line.Key == ancient.Key);
-        await ManagedCluster.UntilAsync(async () => await ListAsync() == "bbc");
+        await Wait.UntilAsync(async () => await ListAsync() == "bbc");
 
         Assert.Equal(2, (await root.Cluster.WithdrawInvitationsAsync("b", Cancellation)).Invitations.Count);
         Assert.Empty((await root.Cluster.WithdrawInvitationsAsync("b", Cancellation)).Invitations);

@@ -39,7 +39,7 @@ public sealed class OperatorTests : IDisposable
             "\"prefix\":\"read-only range \"", "finished scheduled compaction", "finished defragment", "added member", "added a user", "invalid authentication was requested",
         ];
         foreach (string line in lines)
-            Assert.True(SpinWait.SpinUntil(() => server.Log.Contains(line, StringComparison.Ordinal), s_patience), $"{line} is missing in\n{server.Log}");
+            Wait.ForText(() => server.Log, line);
         using var http = new HttpClient();
         string metrics = await http.GetStringAsync(new Uri($"http://{server.Endpoint}/metrics"), Cancelled);
         Assert.Equal(2, metrics.Split('\n').Count(static line => line.StartsWith("etcd_network_known_peers{", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal)));
@@ -74,7 +74,7 @@ public sealed class OperatorTests : IDisposable
         int port = Ports.Next();
         return AtLineAsync(
             "\"level\"", EtcdProgram.Ours, [command, "--endpoints=127.0.0.1:1", $"--listen-addr=127.0.0.1:{port}", "start"],
-            proxy => Assert.True(SpinWait.SpinUntil(() => Sockets.Listens(proxy.Id, port), s_patience)));
+            proxy => Wait.Until(() => Sockets.Listens(proxy.Id, port)));
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class OperatorTests : IDisposable
         int port = Ports.Next();
         using var service = new EtcdProcess(EtcdProgram.Ours, _folder.Combine("service"), "default", "--unsafe-no-fsync", "--auto-tls", $"--listen-client-urls=https://127.0.0.1:{port}");
         service.Launch();
-        Assert.True(SpinWait.SpinUntil(() => service.Log.Contains(Ready, StringComparison.Ordinal), s_patience), service.Log);
+        Wait.ForText(() => service.Log, Ready);
         await AtLineAsync("tls: failed to verify certificate: x509: ", EtcdProgram.Ours, [.. MemberFlags, $"--discovery=https://127.0.0.1:{port}/v2/keys/token"], static _ => { });
     }
 

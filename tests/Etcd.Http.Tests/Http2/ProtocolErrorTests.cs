@@ -3,6 +3,7 @@ using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
 using Etcd.Http.Tests.Http2.Support;
+using Etcd.TestKit;
 
 namespace Etcd.Http.Tests.Http2;
 
@@ -177,8 +178,7 @@ public sealed class ProtocolErrorTests
             for (int i = 0; i < Requests; i++)
                 await client.RequestAsync((2 * i) + 1);
         });
-        while (Volatile.Read(ref started) == 0)
-            await Task.Delay(1);
+        await Wait.UntilAsync(() => Volatile.Read(ref started) != 0);
         await Task.Delay(100);
         Assert.InRange(Volatile.Read(ref started), 1, 1000);
         for (int i = 0; i < Requests; i++)
@@ -212,8 +212,7 @@ public sealed class ProtocolErrorTests
                 await client.SendNumberAsync(FrameType.ResetStream, (2 * i) + 1, (int)ErrorCode.Cancel);
             }
         });
-        while (Volatile.Read(ref running) <= 1000)
-            await Task.Delay(1);
+        await Wait.UntilAsync(() => Volatile.Read(ref running) > 1000);
         // Time enough for more, if there were more to come.
         await Task.Delay(100);
         Assert.InRange(Volatile.Read(ref most), 1001, 1002);

@@ -4,6 +4,7 @@ using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
 using Etcd.Http.Tests.Http2.Support;
+using Etcd.TestKit;
 
 namespace Etcd.Http.Tests.Http2;
 
@@ -71,7 +72,7 @@ public sealed class RequestTests
                 .. TestConnection.Frame(FrameType.Headers, FrameFlags.EndHeaders, 1, TestConnection.Get),
                 .. Enumerable.Range(1, whole).SelectMany(static i => TestConnection.Frame(FrameType.Headers, FrameFlags.EndHeaders | FrameFlags.EndStream, (2 * i) + 1, TestConnection.Get)),
             ]);
-            await begun.Task.WaitAsync(TimeSpan.FromSeconds(10));
+            await begun.Task.WaitAsync(Wait.Limit);
         }
     }
 

@@ -23,7 +23,7 @@ public sealed class FaultTests
         hidden.Network.AddPeer(1, [leader.Url]);
         await leader.WaitForStreamsAsync(hidden);
         leader.Network.Send(Append(to: 2, 1));
-        await TestNode.Eventually(() => hidden.Member.Received.Count == 1 && hidden.Log.Count("cannot be reached by a peer", hidden.Url) == 1);
+        await Wait.UntilAsync(() => hidden.Member.Received.Count == 1 && hidden.Log.Count("cannot be reached by a peer", hidden.Url) == 1);
     }
 
     [Fact]
@@ -39,10 +39,10 @@ public sealed class FaultTests
             node.Network.Send(Append(to: 7, i));
             node.Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 1, Commit = i });
         }
-        await TestNode.Eventually(() => nodes[1].Member.Received.Count == 1000);
+        await Wait.UntilAsync(() => nodes[1].Member.Received.Count == 1000);
         Assert.Equal(Enumerable.Range(1, 1000).Select(static i => (ulong)i), nodes[1].Member.Received.Select(static message => message.Commit));
         // Its connection is cut when nothing went through for the write timeout, and raft hears of it.
-        await TestNode.Eventually(() => node.Member.Unreachable.Contains(7ul) && node.Log.Count("lost TCP streaming connection", "remote-peer-id=7") > 0);
+        await Wait.UntilAsync(() => node.Member.Unreachable.Contains(7ul) && node.Log.Count("lost TCP streaming connection", "remote-peer-id=7") > 0);
         Assert.DoesNotContain(2ul, node.Member.Unreachable);
         await TestNode.StopAllAsync(nodes);
     }
@@ -54,7 +54,7 @@ public sealed class FaultTests
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream backlog = await RawStream.OpenAsync(node, StreamKind.Append, from: 7, receiveBufferBytes: 4096);
         using RawStream general = await RawStream.OpenAsync(node, StreamKind.General, from: 7);
-        await TestNode.Eventually(() => node.Log.Count("set message encoder") == 2);
+        await Wait.UntilAsync(() => node.Log.Count("set message encoder") == 2);
         for (ulong i = 1; i <= 300; i++)
             node.Network.Send(Append(to: 7, i));
         var heartbeat = new Message { Type = MessageType.Heartbeat, From = 1, To = 7, Term = 3, Commit = 4 };
@@ -72,7 +72,7 @@ public sealed class FaultTests
         await using TestNode node = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { WriteTimeout = TimeSpan.FromSeconds(60), ReadTimeout = TimeSpan.FromSeconds(60) });
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream slow = await RawStream.OpenAsync(node, StreamKind.General, from: 7, receiveBufferBytes: 4096);
-        await TestNode.Eventually(() => node.Log.Count("set message encoder") == 1);
+        await Wait.UntilAsync(() => node.Log.Count("set message encoder") == 1);
         // More than the queue and the socket hold, by number and by bytes.
         for (ulong i = 0; i < 10_000; i++)
             node.Network.Send(new Message { Type = MessageType.Prop, From = 1, To = 7, Entries = [new Entry(0, 0, EntryType.Normal, s_payload)] });
@@ -88,7 +88,7 @@ public sealed class FaultTests
         node.Network.AddPeer(7, [s_deadUrl]);
         for (int i = 0; i < 200; i++)
             node.Network.Send(new Message { Type = MessageType.Vote, From = 1, To = 7, Term = 2 });
-        await TestNode.Eventually(() => node.Member.Unreachable.Contains(7ul));
+        await Wait.UntilAsync(() => node.Member.Unreachable.Contains(7ul));
         Assert.Null(node.Network.ConnectedFor(7));
         Assert.Empty(node.Member.Ended); // It never was there.
         Assert.Null(node.Network.ConnectedFor(8));
@@ -99,10 +99,10 @@ public sealed class FaultTests
     {
         TestNode[] nodes = await TestNode.StartClusterAsync(2);
         // Who was never reached cannot be missed.
-        await TestNode.Eventually(() => nodes[0].Log.Count("established TCP streaming connection with remote peer", "stream-reader-type") == 2);
+        await Wait.UntilAsync(() => nodes[0].Log.Count("established TCP streaming connection with remote peer", "stream-reader-type") == 2);
         Assert.Empty(nodes[0].Member.Ended);
         await nodes[1].DisposeAsync();
-        await TestNode.Eventually(() => nodes[0].Member.Ended.Contains(2ul));
+        await Wait.UntilAsync(() => nodes[0].Member.Ended.Contains(2ul));
         await nodes[0].DisposeAsync();
     }
 
@@ -134,15 +134,15 @@ public sealed class FaultTests
         await nodes[0].WaitForStreamsAsync(nodes[1]);
         // Who dials can be answered, a peer or not: so the other one lets go first.
         nodes[1].Network.RemovePeer(1);
-        await TestNode.Eventually(() => nodes[1].Log.Count("stopped remote peer", "remote-peer-id=1") == 1);
+        await Wait.UntilAsync(() => nodes[1].Log.Count("stopped remote peer", "remote-peer-id=1") == 1);
         nodes[0].Network.RemovePeer(2);
-        await TestNode.Eventually(() => nodes[0].Log.Count("stopped remote peer", "remote-peer-id=2") == 1);
+        await Wait.UntilAsync(() => nodes[0].Log.Count("stopped remote peer", "remote-peer-id=2") == 1);
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 1 });
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
         nodes[1].Network.AddPeer(1, [nodes[0].Url]);
-        await TestNode.Eventually(() => nodes[0].Log.Count("established TCP streaming connection", "stream-writer-type", "remote-peer-id=2;") >= 4);
+        await Wait.UntilAsync(() => nodes[0].Log.Count("established TCP streaming connection", "stream-writer-type", "remote-peer-id=2;") >= 4);
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 2 });
-        await TestNode.Eventually(() => !nodes[1].Member.Received.IsEmpty);
+        await Wait.UntilAsync(() => !nodes[1].Member.Received.IsEmpty);
         Assert.Equal(2ul, nodes[1].Member.Received.First().Term);
         await TestNode.StopAllAsync(nodes);
     }
@@ -153,8 +153,8 @@ public sealed class FaultTests
         TestNode[] nodes = [await TestNode.StartAsync(1), await TestNode.StartAsync(2)];
         nodes[1].Member.Removed.Add(1);
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
-        await TestNode.Eventually(() => nodes[0].Member.ToldRemoved.Count >= 2);
-        await TestNode.Eventually(() => nodes[1].Log.Count("rejected stream from remote peer because it was removed") > 0);
+        await Wait.UntilAsync(() => nodes[0].Member.ToldRemoved.Count >= 2);
+        await Wait.UntilAsync(() => nodes[1].Log.Count("rejected stream from remote peer because it was removed") > 0);
         // Once per stream, however often it dials.
         Assert.Equal(2, nodes[0].Member.ToldRemoved.Count);
         Assert.All(nodes[0].Member.ToldRemoved, by => Assert.Equal($"2 at {nodes[1].Url}", by));
@@ -168,9 +168,9 @@ public sealed class FaultTests
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
         nodes[1].Network.AddPeer(1, [nodes[0].Url]);
         nodes[0].Network.Send(new Message { Type = MessageType.Vote, From = 1, To = 2, Term = 2 });
-        await TestNode.Eventually(() => nodes[0].Log.Count("request cluster ID mismatch", "remote-peer-cluster-id=c2") > 0
+        await Wait.UntilAsync(() => nodes[0].Log.Count("request cluster ID mismatch", "remote-peer-cluster-id=c2") > 0
             && nodes[0].Log.Count("request sent was ignored by remote peer due to cluster ID mismatch") > 0);
-        await TestNode.Eventually(() => nodes[0].Member.Unreachable.Contains(2ul));
+        await Wait.UntilAsync(() => nodes[0].Member.Unreachable.Contains(2ul));
         Assert.Empty(nodes[1].Member.Received);
         await TestNode.StopAllAsync(nodes);
     }
@@ -181,11 +181,11 @@ public sealed class FaultTests
         TestNode[] nodes = [await TestNode.StartAsync(1), await TestNode.StartAsync(2)];
         // Node 2 joins and knows node 1; node 1's log does not have it yet.
         nodes[1].Network.AddPeer(1, [nodes[0].Url]);
-        await TestNode.Eventually(() => nodes[0].Log.Count("added new remote peer", "remote-peer-id=2") == 1);
+        await Wait.UntilAsync(() => nodes[0].Log.Count("added new remote peer", "remote-peer-id=2") == 1);
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 6 });
-        await TestNode.Eventually(() => nodes[1].Member.Received.Count == 1);
+        await Wait.UntilAsync(() => nodes[1].Member.Received.Count == 1);
         // The answer to the message arrives a moment after the message.
-        await TestNode.Eventually(() => nodes[0].Network.ConnectedFor(2) is not null);
+        await Wait.UntilAsync(() => nodes[0].Network.ConnectedFor(2) is not null);
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
         await nodes[0].WaitForStreamsAsync(nodes[1]);
         await TestNode.StopAllAsync(nodes);
@@ -203,7 +203,7 @@ public sealed class FaultTests
         node.Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 7, Term = 3 });
         Assert.Equal(40, (await newer.ReadAsync(40)).Length);
         // What was written to the older stream may be lost, so the member repeats its forwarded writes.
-        await TestNode.Eventually(() => node.Member.Unreachable.Contains(7ul));
+        await Wait.UntilAsync(() => node.Member.Unreachable.Contains(7ul));
     }
 
     [Fact]
@@ -227,7 +227,7 @@ public sealed class FaultTests
         using var silent = new SilentPeer();
         await using TestNode node = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { ReadTimeout = TimeSpan.FromMilliseconds(200) });
         node.Network.AddPeer(7, [silent.Url]);
-        await TestNode.Eventually(() => node.Log.Count("lost TCP streaming connection with remote peer", "error=i/o timeout") >= 4);
+        await Wait.UntilAsync(() => node.Log.Count("lost TCP streaming connection with remote peer", "error=i/o timeout") >= 4);
         Assert.True(node.Log.Count("peer became inactive", "failed to read 7 on stream", "(i/o timeout)") > 0);
     }
 
@@ -240,17 +240,17 @@ public sealed class FaultTests
         node.Network.AddPeer(7, [closing.Url]);
         using var sending = new CancellationTokenSource();
         Task writes = SendAsync(node, sending.Token);
-        await TestNode.Eventually(() => closing.Accepted >= 10);
+        await Wait.UntilAsync(() => closing.Accepted >= 10);
         await Task.Delay(TimeSpan.FromSeconds(2.5));
         long started = Stopwatch.GetTimestamp();
         int before = closing.Accepted;
-        await TestNode.Eventually(() => closing.Accepted > before + 20);
+        await Wait.UntilAsync(() => closing.Accepted > before + 20);
         // In a second it tries five times for each of two streams and the posted messages, and probes with each of two clients.
         Assert.True(Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(1), "it tried more than 20 times in a second");
         using (await RawStream.OpenAsync(node, StreamKind.General, from: 7))
         {
             int silent = closing.Accepted;
-            await TestNode.Eventually(() => closing.Accepted >= silent + 2);
+            await Wait.UntilAsync(() => closing.Accepted >= silent + 2);
         }
         await sending.CancelAsync();
         await writes;
@@ -276,7 +276,7 @@ public sealed class FaultTests
         await Task.Delay(400); // It must be older than the silence is long.
         node.Network.UpdatePeer(7, [peer.Url]);
         await old.DrainAsync(); // It ends only if it is cut.
-        await TestNode.Eventually(() => node.Log.Count("lost TCP streaming connection", "stream-writer-type=stream Message") == 1);
+        await Wait.UntilAsync(() => node.Log.Count("lost TCP streaming connection", "stream-writer-type=stream Message") == 1);
     }
 
     private static Message Append(ulong to, ulong index) => new()

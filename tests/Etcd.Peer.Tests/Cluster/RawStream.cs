@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Etcd.Peer.Wire;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -34,7 +35,7 @@ internal sealed class RawStream : IDisposable
             head.Append((char)one[0]);
         raw.Head = head.ToString();
         // The head leaves before the stream is in place. Until then messages are dropped, and a second stream could overtake it.
-        await TestNode.Eventually(() => Established() > before);
+        await Wait.UntilAsync(() => Established() > before);
         return raw;
     }
 

@@ -2,6 +2,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 using Etcd.Server.Snapshots;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -111,7 +112,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         };
         _nodes[0].Network.SendSnapshot(broken);
         await ReportedAsync(succeeded: false);
-        await TestNode.Eventually(() => _nodes[1].MetricsText.Contains("etcd_network_snapshot_receive_failures{From=\"1\"} 1", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => _nodes[1].MetricsText.Contains("etcd_network_snapshot_receive_failures{From=\"1\"} 1", StringComparison.Ordinal));
         Assert.Empty(_nodes[1].Member.Databases);
         Assert.Empty(_nodes[1].Member.Received);
     }
@@ -123,11 +124,11 @@ public sealed class SnapshotTests : IAsyncLifetime
         for (int i = 1; i <= 4; i++)
         {
             _nodes[0].Network.SendSnapshot(broken);
-            await TestNode.Eventually(() => _nodes[0].Member.SnapshotReports.Count == i);
+            await Wait.UntilAsync(() => _nodes[0].Member.SnapshotReports.Count == i);
             // The next one is taken once the last has ended, a moment after its report.
-            await TestNode.Eventually(() => _nodes[0].MetricsText.Contains($"etcd_network_snapshot_send_failures{{To=\"2\"}} {i}", StringComparison.Ordinal));
+            await Wait.UntilAsync(() => _nodes[0].MetricsText.Contains($"etcd_network_snapshot_send_failures{{To=\"2\"}} {i}", StringComparison.Ordinal));
         }
-        await TestNode.Eventually(() =>
+        await Wait.UntilAsync(() =>
         {
             _nodes[0].Network.SendSnapshot(Snapshot(new byte[100]));
             return _nodes[0].Member.SnapshotReports.Any(static report => report.Succeeded);
@@ -162,7 +163,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         _nodes[0].Network.SendSnapshot(Snapshot(new byte[100]));
         Assert.Equal((2ul, false), Assert.Single(_nodes[0].Member.SnapshotReports));
         gate.SetResult();
-        await TestNode.Eventually(() => _nodes[0].Member.SnapshotReports.Count == 2);
+        await Wait.UntilAsync(() => _nodes[0].Member.SnapshotReports.Count == 2);
         Assert.Equal((2ul, true), _nodes[0].Member.SnapshotReports.Last());
         Assert.Equal(2, Volatile.Read(ref _released));
     }
@@ -183,7 +184,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         var never = new TaskCompletionSource();
         _nodes[1].Member.DiskGate = never.Task;
         _nodes[0].Network.SendSnapshot(Snapshot(new byte[100]));
-        await TestNode.Eventually(() => _nodes[1].Log.Count("receiving database snapshot") == 1);
+        await Wait.UntilAsync(() => _nodes[1].Log.Count("receiving database snapshot") == 1);
         await _nodes[0].Network.StopAsync();
         await ReportedAsync(succeeded: false);
         never.SetResult();
@@ -191,7 +192,7 @@ public sealed class SnapshotTests : IAsyncLifetime
 
     private async Task ReportedAsync(bool succeeded)
     {
-        await TestNode.Eventually(() => !_nodes[0].Member.SnapshotReports.IsEmpty);
+        await Wait.UntilAsync(() => !_nodes[0].Member.SnapshotReports.IsEmpty);
         Assert.Equal((2ul, succeeded), Assert.Single(_nodes[0].Member.SnapshotReports));
         Assert.Equal(1, Volatile.Read(ref _released));
     }

@@ -13,8 +13,6 @@ internal sealed class TestNode : IAsyncDisposable
 {
     public const ulong ClusterId = 0xc1;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
-
     private PeerListener _listener;
 
     private TestNode(ulong id, ulong clusterId, PeerOptions options)
@@ -96,7 +94,7 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task WaitForStreamsAsync(TestNode peer)
     {
         string id = $"{peer.Member.MemberId:x}";
-        await Eventually(() => Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={id};") >= 2);
+        await Wait.UntilAsync(() => Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={id};") >= 2);
     }
 
     /// <summary>Closes the listener, as a process that dies.</summary>
@@ -117,16 +115,6 @@ internal sealed class TestNode : IAsyncDisposable
     {
         await Network.StopAsync();
         await StopListeningAsync();
-    }
-
-    public static async Task Eventually(Func<bool> condition)
-    {
-        long began = Environment.TickCount64;
-        while (!condition())
-        {
-            Assert.True(Environment.TickCount64 - began < s_patience.TotalMilliseconds, "what was waited for did not happen");
-            await Task.Delay(5);
-        }
     }
 
     private async Task ListenAsync(EndPoint endPoint)

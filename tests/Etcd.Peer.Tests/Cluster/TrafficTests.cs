@@ -1,4 +1,5 @@
 using Etcd.Protocol.Raft;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -25,7 +26,7 @@ public sealed class TrafficTests : IAsyncLifetime
             one.Network.Send(Append(i));
             one.Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 3, Commit = i });
         }
-        await TestNode.Eventually(() => two.Member.Received.Count == 4000);
+        await Wait.UntilAsync(() => two.Member.Received.Count == 4000);
         Message[] received = [.. two.Member.Received];
         Message[] appends = [.. received.Where(static message => message.Type == MessageType.App)];
         Assert.Equal(Enumerable.Range(1, 2000).Select(static i => (ulong)i), appends.Select(static message => message.Entries[0].Index));
@@ -44,7 +45,7 @@ public sealed class TrafficTests : IAsyncLifetime
         // One side only: node 9 does not know node 1 and opens no stream to it.
         _nodes[0].Network.AddPeer(9, [late.Url]);
         _nodes[0].Network.Send(new Message { Type = MessageType.Vote, From = 1, To = 9, Term = 5 });
-        await TestNode.Eventually(() => late.Member.Received.Count == 1);
+        await Wait.UntilAsync(() => late.Member.Received.Count == 1);
         Assert.Equal(5ul, late.Member.Received.Single().Term);
     }
 
@@ -55,10 +56,10 @@ public sealed class TrafficTests : IAsyncLifetime
         await one.WaitForStreamsAsync(two);
         await two.WaitForStreamsAsync(one);
         await two.StopListeningAsync();
-        await TestNode.Eventually(() => one.Network.ConnectedFor(2) is null);
+        await Wait.UntilAsync(() => one.Network.ConnectedFor(2) is null);
         await two.ListenAgainAsync();
-        await TestNode.Eventually(() => one.Network.ConnectedFor(2) is not null);
-        await TestNode.Eventually(() =>
+        await Wait.UntilAsync(() => one.Network.ConnectedFor(2) is not null);
+        await Wait.UntilAsync(() =>
         {
             two.Network.Send(new Message { Type = MessageType.Heartbeat, From = 2, To = 1, Term = 8 });
             return one.Member.Received.Any(static message => message.Term == 8);

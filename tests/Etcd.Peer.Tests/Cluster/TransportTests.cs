@@ -29,7 +29,7 @@ public sealed class TransportTests : IDisposable
         two.Network.AddPeer(1, [one.Url]);
         await one.WaitForStreamsAsync(two);
         one.Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 4 });
-        await TestNode.Eventually(() => two.Member.Received.Count == 1);
+        await Wait.UntilAsync(() => two.Member.Received.Count == 1);
 
         using var stranger = new PeerCalls(TestNode.QuickOptions);
         await Assert.ThrowsAsync<PeerCallException>(() => stranger.VersionAsync(one.Url, CancellationToken.None));
@@ -47,7 +47,7 @@ public sealed class TransportTests : IDisposable
         await using TestNode caller = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { Tls = refused });
         await using TestNode judge = await TestNode.StartAsync(2, options: TestNode.QuickOptions with { Tls = strict });
         caller.Network.AddPeer(2, [judge.Url]);
-        await TestNode.Eventually(() => caller.Log.Count("prober detected unhealthy status", "error=remote error: tls: bad certificate;", "--peer-cert-allowed-cn") > 0);
+        await Wait.UntilAsync(() => caller.Log.Count("prober detected unhealthy status", "error=remote error: tls: bad certificate;", "--peer-cert-allowed-cn") > 0);
         using var calls = new PeerCalls(caller.Options);
         PeerCallException refusal = await Assert.ThrowsAsync<PeerCallException>(() => calls.VersionAsync(judge.Url, CancellationToken.None));
         Assert.EndsWith("/version: remote error: tls: bad certificate", refusal.Message, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using System.Text;
-using Etcd.Peer.Tests.Cluster;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
@@ -25,14 +24,14 @@ public sealed class RealClusterTests
 
         // The real one leads: it published itself and serves, so a quorum took its appends. Both sides hold both streams.
         Assert.Equal("ok", Put(real, "before", "1"));
-        await TestNode.Eventually(() => ours.Committed.Any(static data => Contains(data, "before")));
-        await TestNode.Eventually(() => ours.Received.ContainsKey(MessageType.App) && ours.Received.ContainsKey(MessageType.Heartbeat));
-        await TestNode.Eventually(() => ours.Log.Count("established TCP streaming connection", "stream-writer-type") >= 2 && ours.Log.Count("established TCP streaming connection", "stream-reader-type") >= 2);
+        await Wait.UntilAsync(() => ours.Committed.Any(static data => Contains(data, "before")));
+        await Wait.UntilAsync(() => ours.Received.ContainsKey(MessageType.App) && ours.Received.ContainsKey(MessageType.Heartbeat));
+        await Wait.UntilAsync(() => ours.Log.Count("established TCP streaming connection", "stream-writer-type") >= 2 && ours.Log.Count("established TCP streaming connection", "stream-reader-type") >= 2);
         Assert.NotNull(ours.Network.ConnectedFor(ours.LeaderId));
 
         // Ours leads: the real one forwards its clients' writes to us, takes our appends and asks us for read indexes.
         Ctl(real, "move-leader", $"{ours.MemberId:x}").Succeeded();
-        await TestNode.Eventually(() => ours.Leads);
+        await Wait.UntilAsync(() => ours.Leads);
         Assert.Equal("ok", Put(real, "after", "2"));
         Assert.Equal("2", Ctl(real, "get", "after", "--print-value-only").Succeeded().Output.Trim());
         Assert.True(ours.Received.ContainsKey(MessageType.Prop) && ours.Received.ContainsKey(MessageType.ReadIndex));

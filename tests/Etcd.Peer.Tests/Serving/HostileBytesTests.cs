@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Etcd.Peer.Tests.Cluster;
 using Etcd.Protocol.Raft;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Serving;
 
@@ -70,7 +71,7 @@ public sealed class HostileBytesTests : IAsyncLifetime
         using var stopping = new CancellationTokenSource();
         Task serving = ServeRubbishAsync(rubbish, stopping.Token);
         _nodes[0].Network.AddPeer(66, [$"http://127.0.0.1:{((IPEndPoint)rubbish.LocalEndpoint).Port}"]);
-        await TestNode.Eventually(() => _nodes[0].Log.Count("lost TCP streaming connection with remote peer", "remote-peer-id=42") >= 20);
+        await Wait.UntilAsync(() => _nodes[0].Log.Count("lost TCP streaming connection with remote peer", "remote-peer-id=42") >= 20);
         Assert.Equal(0, _nodes[0].Log.Count("stream reader failed"));
         Assert.DoesNotContain(_nodes[0].Member.Received, static message => message.Type is MessageType.Hup or MessageType.Snap or > MessageType.ForgetLeader);
         await AssertHealthyAsync();
@@ -101,7 +102,7 @@ public sealed class HostileBytesTests : IAsyncLifetime
     {
         _nodes[1].Network.Send(new Message { Type = MessageType.Heartbeat, From = 2, To = 1, Term = 12345 });
         _nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 12345 });
-        await TestNode.Eventually(() => _nodes.All(static node => node.Member.Received.Any(static message => message.Term == 12345)));
+        await Wait.UntilAsync(() => _nodes.All(static node => node.Member.Received.Any(static message => message.Term == 12345)));
     }
 
     private static async Task ServeRubbishAsync(TcpListener listener, CancellationToken stopping)

@@ -58,8 +58,7 @@ public sealed class TcpGatewayTests
         await using TcpGateway gateway = Start(TimeSpan.FromMilliseconds(20), port, other.Port);
         Assert.Equal('o', await GreetingAsync(gateway));
         using var returned = new Echo('r', port);
-        while (await GreetingAsync(gateway) != 'r')
-            await Task.Delay(5, Cancellation);
+        await Wait.UntilAsync(async () => await GreetingAsync(gateway) == 'r');
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class AuditGapTests : IAsyncDisposable
             await _cluster["a"].PutSoonAsync($"k{i}");
         string[] Snapshots() => Directory.GetFiles(Path.Combine(_cluster.DataDirectory("c"), "member/snap"), "*.snap");
 
-        await TestCluster.WaitUntilAsync(() => Snapshots().Length > 0, "no snapshot");
+        await Wait.UntilAsync(() => Snapshots().Length > 0, "no snapshot");
 
         ulong index = Convert.ToUInt64(Path.GetFileNameWithoutExtension(Snapshots().Max()!).Split('-')[1], 16);
         Assert.InRange(_cluster["c"].Audit!.LastCheckpoint!.Index, index, ulong.MaxValue);
@@ -67,7 +67,7 @@ public sealed class AuditGapTests : IAsyncDisposable
     {
         _servesAhead = servesAhead;
         await _cluster.StartAsync("a", "b", "c");
-        await TestCluster.WaitUntilAsync(() => _cluster["c"].Audit!.LastCheckpoint is not null, "no start line");
+        await Wait.UntilAsync(() => _cluster["c"].Audit!.LastCheckpoint is not null, "no start line");
         byte[] start = [.. _cluster["c"].Audit!.LastCheckpoint!.Bytes.Span, (byte)'\n'];
         foreach (string name in (string[])["a", "c", "c", "a"])
             await _cluster[name].PutSoonAsync("k");

@@ -1,5 +1,6 @@
 using Etcd.Server.Boot;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Boot;
@@ -75,7 +76,7 @@ public sealed class DatabaseAheadOfLogTests
     {
         string folder = Path.Combine(cluster.DataDirectory("a"), "member");
         await cluster.StartAsync(names);
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Cluster.Current.Version == MemberOptions.OwnVersion, "no cluster version");
+        await Wait.UntilAsync(() => cluster["a"].Cluster.Current.Version == MemberOptions.OwnVersion, "no cluster version");
         await cluster.StopAsync("a");
         string segment = Directory.GetFiles(Path.Combine(folder, "wal"), "*.wal").Single();
         byte[] earlier = await File.ReadAllBytesAsync(segment);

@@ -4,6 +4,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Keys;
 using Google.Protobuf;
@@ -49,7 +50,7 @@ public sealed class EncryptionWithGoMembersTests
         }
         DisguiseC(cluster);
         await cluster.StartOneAsync("c", s_initial);
-        await TestCluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => lines.All.Any(static line => line.Contains("cannot read an encrypted one", StringComparison.Ordinal)),
             "the leader did not say why");
         Assert.Equal(1, cluster["c"].Kv.CurrentRevision);

@@ -3,6 +3,7 @@ using Etcd.Foundation.Health;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Peers;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.CatchingUp;
@@ -45,7 +46,7 @@ public sealed class CatchUpTests : IAsyncDisposable
             await ReturnAsync();
         }
         Assert.Equal(0, _cluster.Network.SnapshotsDelivered);
-        await TestCluster.WaitUntilAsync(() => Count("sent the entries that another member had missed") > 0, "the end was not logged");
+        await Wait.UntilAsync(() => Count("sent the entries that another member had missed") > 0, "the end was not logged");
     }
 
     [Fact]
@@ -105,7 +106,7 @@ public sealed class CatchUpTests : IAsyncDisposable
         int parts = 0;
         _cluster.Network.BeforePart = _ => ++parts == 2 ? PutAsync(100, ValueBytes) : Task.CompletedTask;
         _cluster.Network.Reconnect(_follower.MemberId);
-        await TestCluster.WaitUntilAsync(() => _cluster.Network.SnapshotsDelivered > 0, "no snapshot arrived");
+        await Wait.UntilAsync(() => _cluster.Network.SnapshotsDelivered > 0, "no snapshot arrived");
         await _cluster.AssertSameStateAsync();
         Assert.Equal((1, 1), (_cluster.Network.SnapshotsDelivered, Count(Sending)));
     }
@@ -144,7 +145,7 @@ public sealed class CatchUpTests : IAsyncDisposable
             await _cluster.StartOneAsync(name, "");
         };
         _cluster.Network.Reconnect(_follower.MemberId);
-        await TestCluster.WaitUntilAsync(() => _cluster.Network.SnapshotsDelivered > 0, "no snapshot arrived");
+        await Wait.UntilAsync(() => _cluster.Network.SnapshotsDelivered > 0, "no snapshot arrived");
         await _cluster.AssertSameStateAsync();
         Assert.Equal(2, Count("sending merged snapshot"));
     }
@@ -191,7 +192,7 @@ public sealed class CatchUpTests : IAsyncDisposable
         _cluster.Network.Loses = static _ => false;
 
         HealthProblem? problem = null;
-        await TestCluster.WaitUntilAsync(() => (problem = Problems().FirstOrDefault()) is not null, "the leader reports nothing");
+        await Wait.UntilAsync(() => (problem = Problems().FirstOrDefault()) is not null, "the leader reports nothing");
         Assert.Equal(($"cannot send a snapshot to the new member {id:x}", "no space left on device"), (problem!.Summary, problem.Cause));
         _cluster.Network.BeforePart = static _ => Task.CompletedTask;
         await learner.Ready;

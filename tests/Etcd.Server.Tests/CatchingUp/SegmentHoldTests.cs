@@ -3,7 +3,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.CatchingUp;
 using Etcd.Server.Workers;
-using Etcd.TestKit.Cluster;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Etcd.Wal;
 
@@ -59,7 +59,7 @@ public sealed class SegmentHoldTests : IDisposable
         _disk.ReportedFreeBytes = 10_000;
         purger.LookAtRoom();
 
-        await TestCluster.WaitUntilAsync(() => Segments() <= 3, "the segments stay");
+        await Wait.UntilAsync(() => Segments() <= 3, "the segments stay");
 
         int Segments() => WalReader.Segments(_disk, "/wal").Count;
     }

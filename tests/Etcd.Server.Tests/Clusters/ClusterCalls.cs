@@ -3,6 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Mvcc;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -53,7 +54,7 @@ internal static class ClusterCalls
     public static async Task AssertSameStateAsync(this TestCluster cluster)
     {
         long revision = cluster.Running.Values.Max(static member => member.Kv.CurrentRevision);
-        await TestCluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => cluster.Running.Values.All(member => member.Kv.CurrentRevision == revision),
             "members stay behind: " + string.Join(", ", cluster.Running.Select(static pair => $"{pair.Key} is at {pair.Value.Kv.CurrentRevision}")));
         Assert.Single(cluster.Running.Values.Select(static member => member.Hash()).Distinct());

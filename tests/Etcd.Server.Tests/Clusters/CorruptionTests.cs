@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -20,12 +21,12 @@ public sealed class CorruptionTests
         int questions = 0;
         cluster.Network.DelaysHash = (_, _) => Task.FromResult(Interlocked.Increment(ref questions));
         // Checks do not overlap, so the third one's questions show that a whole one has ended.
-        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref questions) > 4, "the leader does not check");
+        await Wait.UntilAsync(() => Volatile.Read(ref questions) > 4, "the leader does not check");
         Assert.All(cluster.Running.Values, static member => Assert.False(member.Alarms.HasCorrupt));
         Member leader = await cluster.WaitForLeaderAsync();
         (string name, Member wrong) = cluster.Running.First(pair => pair.Value != leader);
         cluster.Network.Tampers = (url, hash) => url == TestCluster.PeerUrl(name) ? hash with { Hash = hash.Hash + 1 } : hash;
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => member.Alarms.HasCorrupt), "no alarm");
+        await Wait.UntilAsync(() => cluster.Running.Values.All(static member => member.Alarms.HasCorrupt), "no alarm");
         Assert.Equal(wrong.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
         EtcdException refused = await Assert.ThrowsAsync<EtcdException>(() => leader.PutAsync("k"));
         Assert.Same(EtcdError.Corrupt, refused.Error);
@@ -46,7 +47,7 @@ public sealed class CorruptionTests
             return url == slow ? hash with { Refusal = EtcdError.FutureRevision } : hash;
         };
 
-        await TestCluster.WaitUntilAsync(() => asked.Count(url => url == slow) >= 5, "the leader does not check");
+        await Wait.UntilAsync(() => asked.Count(url => url == slow) >= 5, "the leader does not check");
 
         Assert.InRange(asked.Count(url => url != slow), 0, 2);
     }
@@ -69,9 +70,9 @@ public sealed class CorruptionTests
             return url == TestCluster.PeerUrl(name) && hash.HashRevision == 8 ? hash with { Hash = hash.Hash + 1 } : hash;
         };
         await cluster["a"].CompactAsync(5);
-        await TestCluster.WaitUntilAsync(() => alarmAtFirstQuestion.ContainsKey(5), "the leader does not check");
+        await Wait.UntilAsync(() => alarmAtFirstQuestion.ContainsKey(5), "the leader does not check");
         await cluster["a"].CompactAsync(8);
-        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+        await Wait.UntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
         Assert.False(alarmAtFirstQuestion[8]);
         Assert.Equal(wrong.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
     }
@@ -91,7 +92,7 @@ public sealed class CorruptionTests
             : Interlocked.Increment(ref questions) == 1 ? hash with { CompactRevision = 8 } // As while its compaction runs.
             : hash with { Hash = hash.Hash + 1 };
         await cluster["a"].CompactAsync(8);
-        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+        await Wait.UntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
         Assert.Equal(late.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
     }
 
@@ -174,7 +175,7 @@ public sealed class CorruptionTests
         cluster.Network.DelaysHash = (_, token) => Task.Delay(requestTimeout * 1.1, token);
         cluster.Network.Tampers = (url, hash) => url == wrong ? hash with { Hash = hash.Hash + 1 } : hash;
 
-        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+        await Wait.UntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
     }
 
     [Fact]
@@ -187,7 +188,7 @@ public sealed class CorruptionTests
         await cluster.StopAsync("b");
         cluster.Network.Tampers = static (url, hash) => url == TestCluster.PeerUrl("c") ? hash with { Hash = hash.Hash + 1 } : hash;
         Member restarted = await cluster.StartOneAsync("b", "");
-        await TestCluster.WaitUntilAsync(() => restarted.IsReady, "it does not serve");
+        await Wait.UntilAsync(() => restarted.IsReady, "it does not serve");
     }
 
     [Fact]
@@ -205,7 +206,7 @@ public sealed class CorruptionTests
             if (url == TestCluster.PeerUrl("a"))
             {
                 bool isFirst = Interlocked.Increment(ref toA) == 1;
-                return TestCluster.WaitUntilAsync(() => isFirst || toC.Count > 1, "c is not asked");
+                return Wait.UntilAsync(() => isFirst || toC.Count > 1, "c is not asked");
             }
             toC.Enqueue(token);
             return Task.Delay(Timeout.Infinite, token);
@@ -225,7 +226,7 @@ public sealed class CorruptionTests
         await cluster.WaitForLeaderAsync();
         cluster.Network.Tampers = static (url, hash) => hash with { Hash = hash.Hash + (url == TestCluster.PeerUrl("a") ? 1u : 2u) };
         Member restarted = await cluster.StartOneAsync("b", "");
-        await TestCluster.WaitUntilAsync(() => lines.All.Any(static line => line.Contains("serves no clients", StringComparison.Ordinal)), "no error");
+        await Wait.UntilAsync(() => lines.All.Any(static line => line.Contains("serves no clients", StringComparison.Ordinal)), "no error");
         Assert.False(restarted.IsReady);
         await cluster["a"].PutSoonAsync("k");
     }
@@ -237,11 +238,11 @@ public sealed class CorruptionTests
         await cluster.StartAsync("a", "b", "c");
         Member leader = await cluster.WaitForLeaderAsync();
         cluster.Network.Tampers = static (_, hash) => hash with { Hash = hash.Hash + 1 };
-        await TestCluster.WaitUntilAsync(() => leader.Alarms.Get(AlarmType.Corrupt).Any(alarm => alarm.MemberID == leader.MemberId), "no alarm");
+        await Wait.UntilAsync(() => leader.Alarms.Get(AlarmType.Corrupt).Any(alarm => alarm.MemberID == leader.MemberId), "no alarm");
     }
 
     /// <summary>A compaction that has ended leaves a hash, which names the compaction before it.</summary>
-    private static Task AllHaveCompactedAsync(TestCluster cluster, Member leader) => TestCluster.WaitUntilAsync(
+    private static Task AllHaveCompactedAsync(TestCluster cluster, Member leader) => Wait.UntilAsync(
         () => leader.Kv.CompactedRevision is var revision && cluster.Running.Values.All(member =>
             member.Kv.CompactedRevision == revision && member.PeerAnswers.HashKv(revision, CancellationToken.None) is { Refusal: null } hash
             && hash.CompactRevision < revision),

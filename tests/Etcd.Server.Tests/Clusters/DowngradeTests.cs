@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Action = Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction;
 
@@ -14,7 +15,7 @@ public sealed class DowngradeTests
         await using var cluster = new TestCluster();
         await cluster.StartAsync("a", "b", "c");
         await cluster["a"].PutSoonAsync("k");
-        await TestCluster.WaitUntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 7, 0)), "the cluster has no version");
+        await Wait.UntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 7, 0)), "the cluster has no version");
 
         await AssertRefusedAsync(EtcdError.WrongDowngradeVersionFormat, cluster, Action.Validate, "three");
         await AssertRefusedAsync(EtcdError.InvalidDowngradeTargetVersion, cluster, Action.Validate, "3.5");
@@ -22,12 +23,12 @@ public sealed class DowngradeTests
 
         await cluster["a"].DowngradeAsync(Action.Enable, "3.6.0", CancellationToken.None);
         await AssertRefusedAsync(EtcdError.DowngradeInProcess, cluster, Action.Enable, "3.6");
-        await TestCluster.WaitUntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 6, 0)), "the cluster still speaks 3.7");
+        await Wait.UntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 6, 0)), "the cluster still speaks 3.7");
         Assert.True(await cluster["b"].PeerAnswers.IsDowngradeEnabledAsync(CancellationToken.None));
 
         await cluster["c"].DowngradeAsync(Action.Cancel, "", CancellationToken.None);
         Assert.False(await cluster["b"].PeerAnswers.IsDowngradeEnabledAsync(CancellationToken.None));
-        await TestCluster.WaitUntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 7, 0)), "the cluster speaks 3.6 for ever");
+        await Wait.UntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 7, 0)), "the cluster speaks 3.6 for ever");
         await cluster.AssertSameStateAsync();
     }
 

@@ -1,6 +1,7 @@
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -18,7 +19,7 @@ public sealed class FreeSpaceTests
         };
         await cluster.StartAsync("a");
         long full = await FillAndCompactAsync(cluster["a"]);
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Backend.SizeBytes < full / 2, "the free space stays in the file");
+        await Wait.UntilAsync(() => cluster["a"].Backend.SizeBytes < full / 2, "the free space stays in the file");
         await cluster["a"].PutAsync("after");
     }
 
@@ -49,7 +50,7 @@ public sealed class FreeSpaceTests
         long full = member.Backend.SizeBytes;
         var compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision };
         Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction.ToByteArray(), Identity.None, CancellationToken.None)).Error);
-        await TestCluster.WaitUntilAsync(() => !member.Kv.HasCompactionWork && member.Kv.CompactedRevision == compaction.Revision, "the compaction does not end");
+        await Wait.UntilAsync(() => !member.Kv.HasCompactionWork && member.Kv.CompactedRevision == compaction.Revision, "the compaction does not end");
         return full;
     }
 }

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -36,7 +37,7 @@ public sealed class LostWriteTests : IAsyncLifetime
         (Member leader, Member other, _) = await StartAsync();
         _cluster.Network.Loses = message => message.From == leader.MemberId || message.To == leader.MemberId;
         Task<long> put = leader.PutAsync("k");
-        await TestCluster.WaitUntilAsync(() => other.LeaderId != 0 && other.LeaderId != leader.MemberId, "no other leader");
+        await Wait.UntilAsync(() => other.LeaderId != 0 && other.LeaderId != leader.MemberId, "no other leader");
 
         _cluster.Network.Loses = static _ => false;
 
@@ -50,9 +51,9 @@ public sealed class LostWriteTests : IAsyncLifetime
         (Member leader, Member client, Member next) = await StartAsync();
         _cluster.Network.Loses = message => message.To == client.MemberId && message.Type == MessageType.App;
         Task<long> put = client.PutAsync("k");
-        await TestCluster.WaitUntilAsync(() => next.Kv.CurrentRevision == 2, "the write is not applied");
+        await Wait.UntilAsync(() => next.Kv.CurrentRevision == 2, "the write is not applied");
         await leader.MoveLeaderAsync(next.MemberId, CancellationToken.None);
-        await TestCluster.WaitUntilAsync(() => client.LeaderId == next.MemberId, "the new leader is unknown");
+        await Wait.UntilAsync(() => client.LeaderId == next.MemberId, "the new leader is unknown");
 
         _cluster.Network.Loses = static _ => false;
 
@@ -67,7 +68,7 @@ public sealed class LostWriteTests : IAsyncLifetime
         (Member leader, Member client, Member next) = await StartAsync();
         _cluster.Network.Loses = message => message.To == client.MemberId && message.Type == MessageType.App;
         Task<long> put = client.PutAsync("k");
-        await TestCluster.WaitUntilAsync(() => next.Kv.CurrentRevision == 2, "the write is not applied");
+        await Wait.UntilAsync(() => next.Kv.CurrentRevision == 2, "the write is not applied");
         for (int i = 0; i < 100; i++)
             await leader.PutAsync("filler");
         _cluster.Network.Loses = static _ => false;
@@ -132,7 +133,7 @@ public sealed class LostWriteTests : IAsyncLifetime
     {
         await _cluster.StartAsync("a", "b", "c");
         Member[] all = [.. _cluster.Running.Values];
-        await TestCluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => all.All(one => all.All(other => one.ConditionOf(other.MemberId).IsOurs is not null)), "capabilities are unknown");
         Member leader = await _cluster.WaitForLeaderAsync();
         Member[] followers = [.. all.Where(member => member != leader)];
@@ -152,7 +153,7 @@ public sealed class LostWriteTests : IAsyncLifetime
         _cluster.Network.Loses = message => message.Type == MessageType.Prop && message.From == follower.MemberId
             && Interlocked.Add(ref lost, message.Entries.Count) > 0;
         Task<long>[] puts = [.. Enumerable.Range(0, count).Select(i => follower.PutAsync($"k{i}"))];
-        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref lost) >= count, "the writes are not forwarded");
+        await Wait.UntilAsync(() => Volatile.Read(ref lost) >= count, "the writes are not forwarded");
         _cluster.Network.Loses = static _ => false;
         return puts;
     }

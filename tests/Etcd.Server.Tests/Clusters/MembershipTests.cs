@@ -2,6 +2,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -148,7 +149,7 @@ public sealed class MembershipTests
         await cluster.StartAsync("a", "b", "c");
         ulong id = cluster["c"].MemberId;
         await ChangeAsync(cluster["a"], MembershipAction.Update, id, "http://elsewhere:2380");
-        await TestCluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => cluster.Running.Values.All(member => member.Cluster.Current.Find(id)!.PeerUrls.Single() == "http://elsewhere:2380"), "the old URL is still there");
         EtcdException taken = await Assert.ThrowsAsync<EtcdException>(() => ChangeAsync(cluster["a"], MembershipAction.Update, id, TestCluster.PeerUrl("a")));
         Assert.Same(EtcdError.PeerUrlExists, taken.Error);
@@ -177,7 +178,7 @@ public sealed class MembershipTests
         await second.Ready;
         await ChangeAsync(second, MembershipAction.Add, 0, TestCluster.PeerUrl("c"));
         // The third asks any of them who belongs to the cluster.
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => member.Cluster.Current.Members.Count() == 3), "a member does not know the third");
+        await Wait.UntilAsync(() => cluster.Running.Values.All(static member => member.Cluster.Current.Members.Count() == 3), "a member does not know the third");
         Member third = await cluster.StartOneAsync("c", TestCluster.InitialCluster("a", "b", "c"), joins: true);
         await third.Ready;
         await third.PutSoonAsync("k2");

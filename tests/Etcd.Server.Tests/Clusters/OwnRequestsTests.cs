@@ -6,6 +6,7 @@ using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -47,7 +48,7 @@ public sealed class OwnRequestsTests
         await DoAsync(member, RequestKind.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 1 });
         await DoAsync(member, RequestKind.Put, new PutRequest { Key = ByteString.CopyFromUtf8("k"), Lease = 7 });
         long before = member.Kv.CurrentRevision;
-        await TestCluster.WaitUntilAsync(() => member.Leases.KeysOf(7) is null, "the lease never ends");
+        await Wait.UntilAsync(() => member.Leases.KeysOf(7) is null, "the lease never ends");
         Assert.Equal(before + 1, member.Kv.CurrentRevision); // The key is deleted.
     }
 
@@ -60,7 +61,7 @@ public sealed class OwnRequestsTests
         ulong applied = member.AppliedIndex;
         Assert.Equal(1000, await member.RenewLeaseAsync(7, CancellationToken.None));
         // Another member may lead and answer first.
-        await TestCluster.WaitUntilAsync(() => member.AppliedIndex > applied, "the lease was renewed without a new checkpoint");
+        await Wait.UntilAsync(() => member.AppliedIndex > applied, "the lease was renewed without a new checkpoint");
     }
 
     private static async Task AutoCompaction_CompactsAsync()
@@ -69,14 +70,14 @@ public sealed class OwnRequestsTests
         Member member = cluster["a"];
         await PutAsync(member, "k");
         await PutAsync(member, "k");
-        await TestCluster.WaitUntilAsync(() => member.Kv.CompactedRevision > 1, "nothing is compacted");
+        await Wait.UntilAsync(() => member.Kv.CompactedRevision > 1, "nothing is compacted");
     }
 
     private static async Task FullDatabase_RaisesAnAlarmAsync()
     {
         await using TestCluster cluster = await StartAsync(static options => options with { Backend = new BackendOptions { QuotaBackendBytes = 1 } });
         await Assert.ThrowsAsync<EtcdException>(() => PutAsync(cluster["a"], "k"));
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Alarms.HasNoSpace, "no alarm");
+        await Wait.UntilAsync(() => cluster["a"].Alarms.HasNoSpace, "no alarm");
     }
 
     private static async Task LastOldMemberIsReplaced_RaisesTheVersionAsync()
@@ -84,7 +85,7 @@ public sealed class OwnRequestsTests
         await using TestCluster cluster = await StartAsync(static options => options with { HoldClusterVersion = false }, old: new ClusterVersion(3, 6, 0));
         Assert.Equal(new ClusterVersion(3, 6, 0), cluster["a"].Cluster.Current.Version);
         cluster.Network.Disguises = static (_, versions) => versions;
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Cluster.Current.Version == MemberOptions.OwnVersion, "the version stays");
+        await Wait.UntilAsync(() => cluster["a"].Cluster.Current.Version == MemberOptions.OwnVersion, "the version stays");
     }
 
     private static Task Restart_PublishesTheNameAsync() => RestartAsync(old: null);
@@ -115,7 +116,7 @@ public sealed class OwnRequestsTests
         long soon = (DateTimeOffset.UtcNow.AddSeconds(1) - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         await member.ProposeV2Async(new Request { Method = "PUT", Path = "/1/k", Val = "v", Expiration = soon }, CancellationToken.None);
         Assert.Null(member.V2.Get("/1/k", recursive: false, 0).Error);
-        await TestCluster.WaitUntilAsync(() => member.V2.Get("/1/k", recursive: false, 0).Error is not null, "the key never expires");
+        await Wait.UntilAsync(() => member.V2.Get("/1/k", recursive: false, 0).Error is not null, "the key never expires");
     }
 
     /// <summary>Two members with authentication on.</summary>
@@ -129,7 +130,7 @@ public sealed class OwnRequestsTests
         await DoAsync(cluster["a"], RequestKind.AuthUserAdd, new AuthUserAddRequest { Name = "root", Options = new UserAddOptions { NoPassword = true } });
         await DoAsync(cluster["a"], RequestKind.AuthUserGrantRole, new AuthUserGrantRoleRequest { User = "root", Role = "root" });
         await DoAsync(cluster["a"], RequestKind.AuthEnable, new AuthEnableRequest());
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => member.Auth.Current.Enabled), "authentication is off");
+        await Wait.UntilAsync(() => cluster.Running.Values.All(static member => member.Auth.Current.Enabled), "authentication is off");
         return cluster;
     }
 

@@ -3,6 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -24,11 +25,11 @@ public sealed class QuotaTests
         Member leader = await cluster.WaitForLeaderAsync();
         await FillAsync(leader);
         // Each member has a quota of its own, and the first that reaches it raises its alarm.
-        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasNoSpace, "no alarm");
-        await TestCluster.WaitUntilAsync(() => _log.All.Any(static line => line.Contains("is close to its quota", StringComparison.Ordinal)), "no warning");
+        await Wait.UntilAsync(() => leader.Alarms.HasNoSpace, "no alarm");
+        await Wait.UntilAsync(() => _log.All.Any(static line => line.Contains("is close to its quota", StringComparison.Ordinal)), "no warning");
 
         await CompactAsync(leader);
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => !member.Alarms.HasNoSpace), "the alarms stay");
+        await Wait.UntilAsync(() => cluster.Running.Values.All(static member => !member.Alarms.HasNoSpace), "the alarms stay");
         await leader.PutSoonAsync("k");
         await cluster.AssertSameStateAsync();
     }
@@ -40,7 +41,7 @@ public sealed class QuotaTests
         await cluster.StartAsync("a");
         ulong removed = await AddAndRemoveAsync(cluster["a"]);
         await ProposeAsync(cluster["a"], RequestKind.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = removed, Alarm = AlarmType.Nospace });
-        await TestCluster.WaitUntilAsync(() => !cluster["a"].Alarms.HasNoSpace, "the alarm stays");
+        await Wait.UntilAsync(() => !cluster["a"].Alarms.HasNoSpace, "the alarm stays");
     }
 
     [Fact]
@@ -49,11 +50,11 @@ public sealed class QuotaTests
         await using TestCluster cluster = NewCluster();
         await cluster.StartAsync("a");
         await FillAsync(cluster["a"]); // Far more than the quota, for the space in use is only known after a commit.
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Alarms.HasNoSpace, "no alarm");
+        await Wait.UntilAsync(() => cluster["a"].Alarms.HasNoSpace, "no alarm");
         await cluster.StopAsync("a");
         Member again = await cluster.StartOneAsync("a", TestCluster.InitialCluster("a"), settings: static options => options with { Backend = new BackendOptions { QuotaBackendBytes = 500 * QuotaBytes } });
         await again.Ready;
-        await TestCluster.WaitUntilAsync(() => !again.Alarms.HasNoSpace, "the alarm stays");
+        await Wait.UntilAsync(() => !again.Alarms.HasNoSpace, "the alarm stays");
         await again.PutAsync("k");
     }
 

@@ -2,6 +2,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -157,6 +158,6 @@ public sealed class ReplicationTests
         var grant = new LeaseGrantRequest { ID = 7, TTL = 1 };
         Assert.Null((await leader.ProposeAsync(RequestKind.LeaseGrant, grant.ToByteArray(), Identity.None, CancellationToken.None)).Error);
         await cluster.StopAsync(cluster.Running.Single(pair => pair.Value == leader).Key);
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => member.Leases.KeysOf(7) is null), "the lease lives on");
+        await Wait.UntilAsync(() => cluster.Running.Values.All(static member => member.Leases.KeysOf(7) is null), "the lease lives on");
     }
 }

@@ -7,6 +7,7 @@ using Etcd.Server.Tests.Loop;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -26,7 +27,7 @@ public sealed class ResignTests
         view.Update(new BasicStatus(1, new HardState(2, 1, 5), new SoftState(1, RaftRole.Leader), 5, 0));
         var network = new SentMessages { Connected = { 2, 3 } };
         var lines = new LogLines();
-        var options = new MemberOptions { HeartbeatInterval = TimeSpan.FromMilliseconds(10) };
+        var options = new MemberOptions { HeartbeatInterval = TimeSpan.FromMilliseconds(10), ElectionTimeout = 2 * Wait.Limit };
         var calls = new LeadershipCalls(
             1, cluster, view, new LoopInbox(static () => { }, static () => long.MaxValue), new Connections(1, cluster, network),
             static () => Task.FromResult<IReadOnlyList<ulong>>([]),
@@ -35,7 +36,7 @@ public sealed class ResignTests
         Task resigning = calls.ResignAsync().AsTask();
         network.Connected.Clear();
 
-        await resigning.WaitAsync(TimeSpan.FromSeconds(3), TestContext.Current.CancellationToken); // The request timeout is 7 s.
+        await resigning.WaitAsync(Wait.Limit, TestContext.Current.CancellationToken); // The request timeout is longer.
         Assert.Contains(lines.All, static line => line.StartsWith("leadership transfer failed: no voter is connected", StringComparison.Ordinal));
     }
 }

@@ -2,6 +2,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Feed;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -71,7 +72,7 @@ public sealed class SnapshotTests
             most = Math.Max(most, cluster.Running.Values.Max(static member => member.LogBytes));
         }
         Assert.InRange(most, Budget / 4, Budget);
-        await TestCluster.WaitUntilAsync(() => lines.Heads.Any(static head => head.Message == "saved snapshot"), "no snapshot was saved");
+        await Wait.UntilAsync(() => lines.Heads.Any(static head => head.Message == "saved snapshot"), "no snapshot was saved");
     }
 
     [Fact]

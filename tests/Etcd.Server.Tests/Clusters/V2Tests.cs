@@ -3,6 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -45,7 +46,7 @@ public sealed class V2Tests
         string all = string.Join(',', names.Select(static name => $"{name}={TestCluster.PeerUrl(name)}"));
         Member[] members = await Task.WhenAll(names.Select(name => cluster.StartOneAsync(name, all, settings: Capped)));
         await Task.WhenAll(members.Select(static member => member.Ready));
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Cluster.Current.Version == ClusterVersion.V36, "no cluster version");
+        await Wait.UntilAsync(() => cluster["a"].Cluster.Current.Version == ClusterVersion.V36, "no cluster version");
         await cluster.StopAsync("c");
         await cluster.StopAsync("a");
         Member restarted = await cluster.StartOneAsync("a", "", settings: Capped);

@@ -1,6 +1,6 @@
 using Etcd.Server.Tests.Clusters;
 using Etcd.Store.Backend;
-using Etcd.TestKit.Cluster;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Crashes;
@@ -19,10 +19,10 @@ public sealed class FullDiskTests
             operation.Kind == DiskOperationKind.Write && operation.Offset >= 2 * Environment.SystemPageSize
             && operation.Path.EndsWith("/db", StringComparison.Ordinal) ? DiskFault.NoSpace : DiskFault.None;
         await member.PutAsync("k");
-        await TestCluster.WaitUntilAsync(() => member.Backend.Health == BackendHealth.OutOfSpace, "nobody noticed");
+        await Wait.UntilAsync(() => member.Backend.Health == BackendHealth.OutOfSpace, "nobody noticed");
         await Task.Delay(50, CancellationToken.None); // Commits are tried again meanwhile.
         disk.Fault = null;
-        await TestCluster.WaitUntilAsync(() => member.Backend.Health == BackendHealth.Ok, "the member does not recover");
+        await Wait.UntilAsync(() => member.Backend.Health == BackendHealth.Ok, "the member does not recover");
         await member.PutAsync("k");
         Assert.Single(lines.All, static line => line.StartsWith("no space left on device", StringComparison.Ordinal));
         Assert.Single(lines.All, static line => line.StartsWith("the disk has room again", StringComparison.Ordinal));

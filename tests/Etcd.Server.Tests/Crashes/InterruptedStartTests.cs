@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Etcd.Foundation.Files;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 
@@ -18,7 +19,7 @@ public sealed class InterruptedStartTests
         using (IFile database = disk.OpenFile(LoneMember.Options.DatabasePath, FileOpenMode.Truncate))
             database.Write(0, new byte[3 * Environment.SystemPageSize]);
         await using Member member = await LoneMember.StartAsync(disk);
-        await TestCluster.WaitUntilAsync(() => member.IsReady, "it does not serve");
+        await Wait.UntilAsync(() => member.IsReady, "it does not serve");
     }
 
     /// <summary>The only follower needs a snapshot, and the survivor's database is ahead of the commit index in its log.</summary>
@@ -33,7 +34,7 @@ public sealed class InterruptedStartTests
         await cluster.StopAsync("a");
         // No snapshot covers the last entries.
         Member survivor = await cluster.StartOneAsync("a", "", settings: static options => options with { SnapshotCount = 1000 });
-        await TestCluster.WaitUntilAsync(() => survivor.IsReady, "it does not serve");
+        await Wait.UntilAsync(() => survivor.IsReady, "it does not serve");
         long revision = await survivor.PutSoonAsync("k");
         // As kill -9 leaves it: a commit index alone is not written.
         Assert.True(survivor.Rooms.Backend.CommitNow());
@@ -43,7 +44,7 @@ public sealed class InterruptedStartTests
         await cluster.StopAsync("b");
         await cluster.StartOneAsync("a", "", settings: options => options with { DataDirectory = killed });
         Member lagging = await cluster.StartOneAsync("c", "");
-        await TestCluster.WaitUntilAsync(() => lagging.Kv.CurrentRevision == revision, "no snapshot arrives");
+        await Wait.UntilAsync(() => lagging.Kv.CurrentRevision == revision, "no snapshot arrives");
     }
 
     private static void Copy(string from, string to)

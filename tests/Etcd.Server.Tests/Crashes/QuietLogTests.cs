@@ -1,4 +1,5 @@
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Etcd.Wal;
 
@@ -18,8 +19,7 @@ public sealed class QuietLogTests
         await member.PutAsync("last");
 
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (ReadCommitIndex(disk.AfterPowerCut(1), options) < member.CommittedIndex)
-            await Task.Delay(10, patience.Token);
+        await Wait.UntilAsync(() => ReadCommitIndex(disk.AfterPowerCut(1), options) >= member.CommittedIndex);
 
         Assert.NotEqual(0, member.Rooms.Backend.PendingOperations);
     }

@@ -2,6 +2,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Tests.Clusters;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Google.Protobuf;
 
@@ -28,7 +29,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         foreach (string name in new[] { "a", "b", "c" })
             await _cluster.RestoreAsync(name, await SnapshotWithAsync(name));
         Member[] members = [await StartAsync("a"), await StartAsync("b"), await StartAsync("c")];
-        await TestCluster.WaitUntilAsync(() => members.All(static member => member.DiffersFromPeers && member.Alarms.HasCorrupt), "no alarm");
+        await Wait.UntilAsync(() => members.All(static member => member.DiffersFromPeers && member.Alarms.HasCorrupt), "no alarm");
         Assert.All(members, static member => Assert.Equal(Readiness.HasData, member.Readiness));
         Assert.Contains(_lines.All, static line => line.Contains("(this member): revision", StringComparison.Ordinal) && line.Contains("delete nothing", StringComparison.Ordinal));
     }
@@ -40,9 +41,9 @@ public sealed class DifferentDataTests : IAsyncDisposable
     {
         await _cluster.RestoreAsync("a", differsInUsersOnly ? await SnapshotWithRoleAsync() : await SnapshotWithAsync("precious"));
         Member b = await StartAsync("b"), c = await StartAsync("c");
-        await TestCluster.WaitUntilAsync(() => b.IsReady && c.IsReady, "no quorum");
+        await Wait.UntilAsync(() => b.IsReady && c.IsReady, "no quorum");
         Member restored = await StartAsync("a");
-        await TestCluster.WaitUntilAsync(() => b.Alarms.HasCorrupt, "no alarm");
+        await Wait.UntilAsync(() => b.Alarms.HasCorrupt, "no alarm");
         Assert.Equal((Readiness.HasData, false), (restored.Readiness, restored.Stopped.IsCompleted));
     }
 
@@ -53,7 +54,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         await _cluster.RestoreAsync("a", snapshot);
         await _cluster.RestoreAsync("b", snapshot);
         Member a = await StartAsync("a"), b = await StartAsync("b");
-        await TestCluster.WaitUntilAsync(() => a.IsReady && b.IsReady, "no quorum");
+        await Wait.UntilAsync(() => a.IsReady && b.IsReady, "no quorum");
         Member empty = await StartAsync("c");
         string cure = (await empty.RefusalAsync()).Cure;
         Assert.StartsWith("c (this member): revision 1, 0 keys; a: revision 2, 1 keys; b: revision 2, 1 keys; replace this member", cure, StringComparison.Ordinal);
@@ -104,7 +105,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
 
         Member again = await StartLargeAsync("c");
         // Two before raft starts, two that time out, and the next round.
-        await TestCluster.WaitUntilAsync(() => again.IsReady || Volatile.Read(ref questions) > 4, "no second round");
+        await Wait.UntilAsync(() => again.IsReady || Volatile.Read(ref questions) > 4, "no second round");
 
         Assert.Equal((false, true), (again.IsReady, again.DiffersFromPeers));
         hashesAreQuick.SetResult();
@@ -132,7 +133,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         await StartQuorumAsync(await SnapshotWithAsync("same-revision"));
         await _cluster["a"].CompactAsync(await _cluster["a"].PutSoonAsync("k"));
         // Until this member has compacted, too.
-        _cluster.Network.DelaysHash = (_, _) => TestCluster.WaitUntilAsync(
+        _cluster.Network.DelaysHash = (_, _) => Wait.UntilAsync(
             () => _lines.All.Count(static line => line.Contains("finished scheduled compaction", StringComparison.Ordinal)) == 3,
             "no compaction");
 
@@ -148,7 +149,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         foreach (string name in new[] { "a", "b", "c" })
             await _cluster.RestoreAsync(name, snapshot);
         Member[] members = [await StartAsync("a"), await StartAsync("b"), await StartAsync("c")];
-        await TestCluster.WaitUntilAsync(() => members.All(static member => member.IsReady), "not all serve");
+        await Wait.UntilAsync(() => members.All(static member => member.IsReady), "not all serve");
         Assert.Equal(3, await members[0].PutSoonAsync("k"));
     }
 
@@ -158,7 +159,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         await _cluster.StartAsync("a");
         await _cluster.StopAsync("a");
         Member moved = await _cluster.StartOneAsync("a", "", settings: static options => options with { PeerUrls = ["http://new:2380"] });
-        await TestCluster.WaitUntilAsync(() => moved.IsReady, "it does not serve");
+        await Wait.UntilAsync(() => moved.IsReady, "it does not serve");
         Assert.Single(_lines.All, line => line.EndsWith($"member update {moved.MemberId:x} --peer-urls=http://new:2380", StringComparison.Ordinal));
     }
 
@@ -188,7 +189,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         await _cluster.RestoreAsync("a", snapshot);
         await _cluster.RestoreAsync("b", snapshot);
         Member a = await StartLargeAsync("a"), b = await StartLargeAsync("b");
-        await TestCluster.WaitUntilAsync(() => a.IsReady && b.IsReady, "no quorum");
+        await Wait.UntilAsync(() => a.IsReady && b.IsReady, "no quorum");
     }
 
     /// <summary>Each has the keys of those before it.</summary>

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Joining;
@@ -12,7 +13,7 @@ public sealed class ReadinessTests
     {
         await using var cluster = new TestCluster();
         Member alone = await cluster.StartOneAsync("a", Backups.Three);
-        await TestCluster.WaitUntilAsync(() => alone.AppliedIndex == 3, "its first configuration is not applied");
+        await Wait.UntilAsync(() => alone.AppliedIndex == 3, "its first configuration is not applied");
         Assert.Equal(Readiness.Starting, alone.Readiness);
     }
 
@@ -24,7 +25,7 @@ public sealed class ReadinessTests
         string name = await FollowerAsync(cluster);
         await cluster[name].PutSoonAsync("k");
         Member survivor = await RestartAloneAsync(cluster, name);
-        await TestCluster.WaitUntilAsync(() => survivor.Readiness == Readiness.Readable, "it is not readable");
+        await Wait.UntilAsync(() => survivor.Readiness == Readiness.Readable, "it is not readable");
         Assert.Equal(2, survivor.Kv.CurrentRevision);
     }
 
@@ -45,9 +46,9 @@ public sealed class ReadinessTests
             return message.Type == MessageType.AppResp;
         };
         _ = leader.PutAsync("undecided");
-        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref acknowledged) > committed, "the entry does not arrive");
+        await Wait.UntilAsync(() => Volatile.Read(ref acknowledged) > committed, "the entry does not arrive");
         Member survivor = await RestartAloneAsync(cluster, name);
-        await TestCluster.WaitUntilAsync(() => survivor.AppliedIndex >= committed, "it does not apply its log");
+        await Wait.UntilAsync(() => survivor.AppliedIndex >= committed, "it does not apply its log");
         Assert.Equal(Readiness.HasData, survivor.Readiness);
     }
 

@@ -1,6 +1,7 @@
 using Etcd.Protocol.Raft;
 using Etcd.Server.Boot;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Joining;
@@ -40,7 +41,7 @@ public sealed class WipedMemberTests
         }
         await cluster.StartOneAsync("a", "");
         Member returned = await cluster.StartOneAsync("c", "");
-        await TestCluster.WaitUntilAsync(() => returned.IsReady, "no quorum");
+        await Wait.UntilAsync(() => returned.IsReady, "no quorum");
         Assert.Equal(precious, returned.Kv.CurrentRevision);
     }
 
@@ -56,7 +57,7 @@ public sealed class WipedMemberTests
             Directory.Delete(cluster.DataDirectory(name), recursive: true);
         cluster.Network.Loses = static _ => true; // No election tells the first one.
         Member first = await cluster.StartOneAsync("a", Backups.Three), survivor = await cluster.StartOneAsync("c", "");
-        await TestCluster.WaitUntilAsync(() => first.AppliedIndex == 3 && survivor.Kv.CurrentRevision == 2 && survivor.Readiness > Readiness.Starting, "no replay");
+        await Wait.UntilAsync(() => first.AppliedIndex == 3 && survivor.Kv.CurrentRevision == 2 && survivor.Readiness > Readiness.Starting, "no replay");
         await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("b", Backups.Three));
     }
 
@@ -67,7 +68,7 @@ public sealed class WipedMemberTests
         await cluster.StartAsync("a");
         await cluster["a"].ChangeMembershipAsync(new MembershipRequest(MembershipAction.Add, 0, [TestCluster.PeerUrl("b")]), CancellationToken.None);
         Member second = await cluster.StartOneAsync("b", TestCluster.InitialCluster("a", "b"), joins: true);
-        await TestCluster.WaitUntilAsync(() => second.IsReady, "it does not join");
+        await Wait.UntilAsync(() => second.IsReady, "it does not join");
         await cluster.StopAsync("b");
         await cluster.StopAsync("a");
         Directory.Delete(cluster.DataDirectory("a"), recursive: true);
@@ -86,7 +87,7 @@ public sealed class WipedMemberTests
         await using TestCluster cluster = await StartTwoOfThreeAsync();
         await cluster.StopAsync("a");
         Member late = await cluster.StartOneAsync("c", Backups.Three);
-        await TestCluster.WaitUntilAsync(() => late.IsReady, "no quorum");
+        await Wait.UntilAsync(() => late.IsReady, "no quorum");
         await cluster.AssertSameStateAsync();
     }
 
@@ -96,7 +97,7 @@ public sealed class WipedMemberTests
         await using TestCluster cluster = await StartTwoOfThreeAsync();
         cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
         Member late = await cluster.StartOneAsync("c", Backups.Three);
-        await TestCluster.WaitUntilAsync(() => late.IsReady, "it does not join");
+        await Wait.UntilAsync(() => late.IsReady, "it does not join");
         await cluster.AssertSameStateAsync();
     }
 
@@ -109,7 +110,7 @@ public sealed class WipedMemberTests
         long began = TimeProvider.System.GetTimestamp();
         Member empty = await cluster.StartOneAsync(
             "c", Backups.Three, settings: static options => options with { ElectionTimeout = TimeSpan.FromSeconds(1) });
-        await TestCluster.WaitUntilAsync(() => empty.LeaderId != 0, "it does not follow");
+        await Wait.UntilAsync(() => empty.LeaderId != 0, "it does not follow");
         Assert.True(TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(2));
     }
 
@@ -122,7 +123,7 @@ public sealed class WipedMemberTests
         cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
         cluster.Network.Loses = static message => message.Type == MessageType.App;
         Member empty = await cluster.StartOneAsync("c", Backups.Three);
-        await TestCluster.WaitUntilAsync(() => empty.LeaderId == leader, "it does not follow");
+        await Wait.UntilAsync(() => empty.LeaderId == leader, "it does not follow");
 
         await cluster.StopAsync(follower);
         int requests = 0, votes = 0;
@@ -135,7 +136,7 @@ public sealed class WipedMemberTests
             return message.Type is MessageType.App or MessageType.Heartbeat;
         };
         // A request is repeated only when an election timeout has passed without a vote.
-        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref requests) >= 2, "the former leader does not campaign");
+        await Wait.UntilAsync(() => Volatile.Read(ref requests) >= 2, "the former leader does not campaign");
         Assert.Equal(0, Volatile.Read(ref votes));
     }
 
@@ -143,7 +144,7 @@ public sealed class WipedMemberTests
     {
         var cluster = new TestCluster();
         Member a = await cluster.StartOneAsync("a", Backups.Three), b = await cluster.StartOneAsync("b", Backups.Three);
-        await TestCluster.WaitUntilAsync(() => a.IsReady && b.IsReady, "two of three do not serve");
+        await Wait.UntilAsync(() => a.IsReady && b.IsReady, "two of three do not serve");
         await a.PutSoonAsync("k");
         await cluster.AssertSameStateAsync();
         return cluster;

@@ -3,6 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Tests.Crashes;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 using Google.Protobuf;
@@ -19,7 +20,7 @@ public sealed class LeaseWorkerTests
         ApplyResult[] granted = await Task.WhenAll(Enumerable.Range(1, 4000).Select(id =>
             member.ProposeAsync(RequestKind.LeaseGrant, new LeaseGrantRequest { ID = id, TTL = 1 }.ToByteArray(), Identity.None, CancellationToken.None).AsTask()));
         Assert.All(granted, static result => Assert.Null(result.Error));
-        await TestCluster.WaitUntilAsync(() => member.Leases.List().Length == 0, "leases stay");
+        await Wait.UntilAsync(() => member.Leases.List().Length == 0, "leases stay");
     }
 
     [Fact]
@@ -31,14 +32,14 @@ public sealed class LeaseWorkerTests
         };
         await cluster.StartAsync("a", "b");
         await GrantAsync(cluster["a"], ttlSeconds: 1000);
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 1, "no checkpoint is logged");
+        await Wait.UntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 1, "no checkpoint is logged");
 
         // On this network a member asks for its peers' programs only when it starts.
         await cluster.StopAsync("a");
         await cluster.StopAsync("b");
         cluster.Network.Disguises = static (_, versions) => versions with { Features = null };
         await cluster.StartAsync("a", "b");
-        await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 0, "the checkpoint stays");
+        await Wait.UntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 0, "the checkpoint stays");
         Assert.Equal(1000, await cluster["a"].RenewLeaseAsync(1, CancellationToken.None));
     }
 

@@ -3,6 +3,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Reads;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Reads;
 
@@ -47,7 +48,7 @@ public sealed class ReadBarrierTests
         Assert.Null(_barrier.TakeBatch());
         _barrier.AppliedUpTo(10);
         _barrier.IndexKnown(new ReadState(10, context));
-        await Task.WhenAll(first, second).WaitAsync(TimeSpan.FromSeconds(10));
+        await Task.WhenAll(first, second).WaitAsync(Wait.Limit);
     }
 
     [Fact]
@@ -83,7 +84,7 @@ public sealed class ReadBarrierTests
         _barrier.AppliedUpTo(9);
         Assert.False(reader.IsCompleted);
         _barrier.AppliedUpTo(10);
-        await reader.WaitAsync(TimeSpan.FromSeconds(10));
+        await reader.WaitAsync(Wait.Limit);
     }
 
     /// <summary>A read that starts after the question was put to raft could miss a write that was acknowledged in between.</summary>
@@ -95,10 +96,10 @@ public sealed class ReadBarrierTests
         Task late = Wait();
         Assert.Equal(2, _raft.Events.Count);
         _barrier.IndexKnown(new ReadState(0, context));
-        await early.WaitAsync(TimeSpan.FromSeconds(10));
+        await early.WaitAsync(Wait.Limit);
         Assert.False(late.IsCompleted);
         _barrier.IndexKnown(new ReadState(0, _barrier.TakeBatch()!));
-        await late.WaitAsync(TimeSpan.FromSeconds(10));
+        await late.WaitAsync(Wait.Limit);
     }
 
     [Fact]
@@ -157,7 +158,7 @@ public sealed class ReadBarrierTests
         _barrier.AppliedUpTo(5);
         Assert.False(next.IsCompleted);
         _barrier.IndexKnown(new ReadState(5, _barrier.TakeBatch()!));
-        await next.WaitAsync(TimeSpan.FromSeconds(10));
+        await next.WaitAsync(Wait.Limit);
     }
 
     /// <summary>Readers go on inline, one after the other: one that is busy must not hold up those behind it.</summary>
@@ -165,7 +166,7 @@ public sealed class ReadBarrierTests
     public async Task Resume_OneReaderIsSlow_TheOthersGoOn()
     {
         using var othersAreDone = new ManualResetEventSlim();
-        Task slow = ReadAsync(() => Assert.True(othersAreDone.Wait(TimeSpan.FromSeconds(10)), "the others wait behind the slow one"));
+        Task slow = ReadAsync(() => Assert.True(othersAreDone.Wait(Wait.Limit), "the others wait behind the slow one"));
         Task[] others = [.. Enumerable.Range(0, 100).Select(_ => ReadAsync(static () => { }))];
         _barrier.IndexKnown(new ReadState(0, _barrier.TakeBatch()!));
         await Task.WhenAll(others).WaitAsync(TimeSpan.FromSeconds(20));

@@ -5,7 +5,7 @@ using Etcd.Server.Tests.Clusters;
 using Etcd.Server.Tests.Crashes;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
-using Etcd.TestKit.Cluster;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Etcd.TestKit.Keys;
 using Google.Protobuf;
@@ -31,7 +31,7 @@ public sealed class CopyNearQuotaTests
         await defragmentation;
 
         Assert.Contains(log.All, static line => line.StartsWith("the database is packed in place", StringComparison.Ordinal));
-        await TestCluster.WaitUntilAsync(() => member.Rooms.Backend.LiveBytes < Megabyte, "the compaction does not run");
+        await Wait.UntilAsync(() => member.Rooms.Backend.LiveBytes < Megabyte, "the compaction does not run");
         Assert.False(member.Alarms.HasNoSpace);
     }
 
@@ -49,15 +49,15 @@ public sealed class CopyNearQuotaTests
         await member.RotateEncryptionKeyAsync(CancellationToken.None);
 
         await FillBesideCopyAsync(member, executor);
-        await TestCluster.WaitUntilAsync(() => executor.IsHeld, "the copy does not begin again");
+        await Wait.UntilAsync(() => executor.IsHeld, "the copy does not begin again");
         Assert.InRange(member.Rooms.Backend.LiveBytes, 0, 4 * Megabyte);
         Assert.DoesNotContain(log.All, IsReport);
         // A reader from before the compaction, such as the search for the largest prefixes, keeps the old pages in use.
-        await TestCluster.WaitUntilAsync(
+        await Wait.UntilAsync(
             () => member.Rooms.Backend.CommitNow() && member.Backend.NeededBytes < 4 * Megabyte, "the compacted pages stay in use");
 
         await FillBesideCopyAsync(member, executor);
-        await TestCluster.WaitUntilAsync(() => log.All.Any(IsReport), "the second time is not reported");
+        await Wait.UntilAsync(() => log.All.Any(IsReport), "the second time is not reported");
         Assert.Contains($"--quota-backend-bytes={16 * Megabyte}", log.All.First(IsReport), StringComparison.Ordinal);
         Assert.False(member.Alarms.HasNoSpace);
 
@@ -67,7 +67,7 @@ public sealed class CopyNearQuotaTests
     /// <summary>Takes more than half of the room, asks for a compaction, and lets the copy go on.</summary>
     private static async Task FillBesideCopyAsync(Member member, HeldCopy executor)
     {
-        await TestCluster.WaitUntilAsync(() => executor.IsHeld, "the copy does not begin");
+        await Wait.UntilAsync(() => executor.IsHeld, "the copy does not begin");
         await FillAsync(member, 13 * Megabyte / 2);
         byte[] compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision }.ToByteArray();
         Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction, Identity.None, CancellationToken.None)).Error);

@@ -37,7 +37,7 @@ public sealed class SwitchTests
         long full = await FillAndCompactAsync(off);
         await FillAndCompactAsync(on);
 
-        await TestCluster.WaitUntilAsync(() => on["a"].Backend.SizeBytes < full / 2 && !on["a"].Alarms.HasNoSpace, "nothing happens");
+        await Wait.UntilAsync(() => on["a"].Backend.SizeBytes < full / 2 && !on["a"].Alarms.HasNoSpace, "nothing happens");
 
         Assert.True(off["a"].Backend.SizeBytes >= full);
         Assert.True(off["a"].Alarms.HasNoSpace);
@@ -63,7 +63,7 @@ public sealed class SwitchTests
             while (member.Rooms.Backend.CommitNow())
                 await member.PutAsync("k", new string('v', 50_000));
         });
-        await TestCluster.WaitUntilAsync(() => member.Alarms.HasNoSpace, "no alarm");
+        await Wait.UntilAsync(() => member.Alarms.HasNoSpace, "no alarm");
         long full = member.Backend.SizeBytes;
         byte[] compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision, Physical = true }.ToByteArray();
         Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction, Identity.None, CancellationToken.None)).Error);

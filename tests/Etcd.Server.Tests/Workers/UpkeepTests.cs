@@ -31,7 +31,7 @@ public sealed class UpkeepTests
         disk.Fault = op => !hasRoomForCopy && op.Kind == DiskOperationKind.Write && op.Path.EndsWith(".defrag", StringComparison.Ordinal)
             ? DiskFault.NoSpace : DiskFault.None;
         await CompactAsync(member);
-        await TestCluster.WaitUntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
+        await Wait.UntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
 
         await member.DefragmentAsync(CancellationToken.None);
 
@@ -52,7 +52,7 @@ public sealed class UpkeepTests
         long began = TimeProvider.System.GetTimestamp();
 
         await CompactAsync(member);
-        await TestCluster.WaitUntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
+        await Wait.UntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
 
         Assert.True(TimeProvider.System.GetElapsedTime(began) > interval * 1.9, "three batches have two pauses between them");
     }

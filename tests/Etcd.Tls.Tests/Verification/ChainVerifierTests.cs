@@ -11,8 +11,6 @@ namespace Etcd.Tls.Tests.Verification;
 /// <summary>Our verifier and real Go programs judge the same chains: with the same answers, and in the same words.</summary>
 public sealed partial class ChainVerifierTests : IDisposable
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
-
     // Made once, because their RSA keys take seconds.
     private static readonly ChainCases s_cases = new();
 
@@ -149,7 +147,7 @@ public sealed partial class ChainVerifierTests : IDisposable
     private static string NextRefusal(RealEtcd server, int known)
     {
         long started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < s_patience)
+        while (Stopwatch.GetElapsedTime(started) < Wait.Limit)
         {
             if (Refusals(server) is var refusals && refusals.Length > known)
                 return refusals[known];

@@ -50,14 +50,7 @@ internal sealed class ManagedCluster(params string[] names) : IDisposable
     public Task WaitUntilServingAsync(string name) => UntilAsync($"{name}.log", "ready to serve client requests");
 
     /// <summary>Waits until a file of the cluster has that text.</summary>
-    public async Task UntilAsync(string file, string text)
-    {
-        for (var waited = Stopwatch.StartNew(); !Read(file).Contains(text, StringComparison.Ordinal);)
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no \"{text}\" in {Read(file)}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
+    public Task UntilAsync(string file, string text) => Wait.ForTextAsync(() => Read(file), text);
 
     public string Read(string file)
     {

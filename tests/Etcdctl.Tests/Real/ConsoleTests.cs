@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
 using Etcdctl.Tests.Pki;
@@ -94,15 +93,8 @@ public sealed class ConsoleTests(RealEtcdFixture go) : IDisposable
         return console;
     }
 
-    private async Task UntilAsync(string path, string wanted)
-    {
-        var waited = Stopwatch.StartNew();
-        while ((await AskAsync(path)).Text is var text && !text.Contains(wanted, StringComparison.Ordinal))
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no {wanted} in {text}");
-            await Task.Delay(300, Cancelled);
-        }
-    }
+    private Task UntilAsync(string path, string wanted) =>
+        Wait.ForAsync(() => AskAsync(path), response => response.Text.Contains(wanted, StringComparison.Ordinal), wanted);
 
     /// <returns>With the first line of the body.</returns>
     private async Task<(int Status, string Text)> AskAsync(string path, string? body = null, params (string, string)[] headers)

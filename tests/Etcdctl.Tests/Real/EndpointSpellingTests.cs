@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.TestKit;
 
 namespace Etcdctl.Tests.Real;
 
@@ -30,7 +31,7 @@ public sealed class EndpointSpellingTests(RealEtcdFixture fixture)
         Task<ToolResult> run = Tool.RunAsync(input, "--endpoints=etcd.invalid:2379", "--command-timeout=2s", "get", "k");
         Task<TcpClient> accepting = proxy.AcceptTcpClientAsync(cancellation).AsTask();
         await Task.WhenAny(run, accepting);
-        using TcpClient accepted = await accepting.WaitAsync(TimeSpan.FromSeconds(5), cancellation);
+        using TcpClient accepted = await accepting.WaitAsync(Wait.Limit, cancellation);
         using var request = new StreamReader(accepted.GetStream());
         Assert.Equal("CONNECT etcd.invalid:2379 HTTP/1.1", await request.ReadLineAsync(cancellation));
         await run;

@@ -94,18 +94,10 @@ public sealed class FailureTests(RealEtcdFixture fixture)
     }
 
     // A member needs time to start and to notice that it has no quorum, and a busy machine may answer too late.
-    private static async Task UntilSaidAsync(string endpoint, string line, string text)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            ToolResult result = await Tool.RunAsync([.. line.Split(' '), "--endpoints", endpoint, "--command-timeout=700ms"]);
-            if ((result.Output + result.Error).Contains(text, StringComparison.Ordinal))
-                return;
-            Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromMinutes(2), $"{line}: {result.Error}");
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
-    }
+    private static async Task UntilSaidAsync(string endpoint, string line, string text) => await Wait.ForAsync(
+        () => Tool.RunAsync([.. line.Split(' '), "--endpoints", endpoint, "--command-timeout=700ms"]),
+        result => (result.Output + result.Error).Contains(text, StringComparison.Ordinal),
+        line);
 
     private static string[] Flags(TempDirectory folder, string url) =>
     [

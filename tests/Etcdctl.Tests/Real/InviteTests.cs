@@ -92,14 +92,6 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         },
         ["--dial-timeout=30s", "--command-timeout=30s", .. command]);
 
-    private async Task<ToolResult> UntilAsync(Func<ToolResult, bool> holds, params string[] command)
-    {
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100, TestContext.Current.CancellationToken))
-        {
-            ToolResult result = await AsRootAsync(command);
-            if (holds(result))
-                return result;
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), result.ToString());
-        }
-    }
+    private Task<ToolResult> UntilAsync(Func<ToolResult, bool> holds, params string[] command) =>
+        Wait.ForAsync(() => AsRootAsync(command), holds, string.Join(' ', command));
 }

@@ -65,8 +65,7 @@ public class LiveTests(RealEtcdFixture fixture)
         string endpoint = (await fixture.ServerAsync()).Endpoint;
         Task<ToolResult> real = RealEtcdctl.RunAsync("", "--endpoints", endpoint, "lock", "live/lock", "--", "sh", "-c", "sleep 1; echo real");
         // The real one's key is there: it holds the lock.
-        while ((await RunAsync(endpoint, "get", "--prefix", "live/lock/", "--keys-only")).Output.Length == 0)
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Wait.UntilAsync(async () => (await RunAsync(endpoint, "get", "--prefix", "live/lock/", "--keys-only")).Output.Length != 0);
 
         ToolResult ours = await RunAsync(endpoint, "lock", "live/lock", "--", "sh", "-c", "echo $ETCD_LOCK_KEY");
 

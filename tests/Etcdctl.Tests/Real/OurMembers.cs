@@ -22,17 +22,10 @@ internal sealed class OurMembers : IDisposable
     }
 
     /// <summary>Repeats a command until it prints a text.</summary>
-    public static async Task<ToolResult> UntilAsync(string endpoint, string text, params string[] command)
-    {
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100, TestContext.Current.CancellationToken))
-        {
-            ToolResult result = await Tool.RunAsync(
-                ["--endpoints", endpoint, "--command-timeout=30s", .. command]);
-            if ((result.Output + result.Complaint).Contains(text, StringComparison.Ordinal))
-                return result;
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no \"{text}\" in {result}");
-        }
-    }
+    public static Task<ToolResult> UntilAsync(string endpoint, string text, params string[] command) => Wait.ForAsync(
+        () => Tool.RunAsync(["--endpoints", endpoint, "--command-timeout=30s", .. command]),
+        result => (result.Output + result.Complaint).Contains(text, StringComparison.Ordinal),
+        text);
 
     /// <param name="number">In the order of their starts, from 0.</param>
     public void Kill(int number)

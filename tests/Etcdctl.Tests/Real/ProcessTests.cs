@@ -135,8 +135,8 @@ public class ProcessTests(RealEtcdFixture fixture)
 
     private static async Task UntilCopiedAsync(RealEtcd destination, string content)
     {
-        while ((await Tool.RunAsync("get", "--prefix", "copy/", "--endpoints", destination.Endpoint)).Output != content)
-            await Task.Delay(20, Cancelled);
+        await Wait.UntilAsync(
+            async () => (await Tool.RunAsync("get", "--prefix", "copy/", "--endpoints", destination.Endpoint)).Output == content);
     }
 
     private static Process Start(string program, params string[] arguments) => Process.Start(new ProcessStartInfo(program, arguments)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
@@ -7,7 +6,6 @@ using Etcd.Client;
 using Etcd.Protocol.Encrypting;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Etcdutl.Tests.Archive;
 
 namespace Etcdutl.Tests.Encryption;
 
@@ -66,12 +64,6 @@ public sealed class EncryptedMember : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static async Task UntilAsync(Func<Task<bool>> condition, EtcdProcess server)
-    {
-        for (var waited = Stopwatch.StartNew(); !await condition(); await Task.Delay(25))
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), server.Log);
-    }
-
     private async Task RunAsync()
     {
         await File.WriteAllBytesAsync(_folder.Combine("key"), RandomNumberGenerator.GetBytes(32));
@@ -86,7 +78,7 @@ public sealed class EncryptedMember : IDisposable
         using (var plain = new EtcdProcess(EtcdProgram.Ours, Data, "default", "--archive-url", Archive))
         {
             plain.Start();
-            await UntilAsync(() => IsArchivedAsync(2), plain);
+            await Wait.UntilAsync(() => IsArchivedAsync(2), log: () => plain.Log);
             plain.Stop();
         }
         using var server = new EtcdProcess(EtcdProgram.Ours, Data, "default", "--archive-url", Archive, "--bcrypt-cost=4", Key);
@@ -96,12 +88,12 @@ public sealed class EncryptedMember : IDisposable
         server.Ctl.Run("user", "add", $"{Marker}:password");
         // Then the v2 key is in a .snap file, and the key below only in the log and the database.
         await client.Maintenance.RotateEncryptionKeyAsync(server.Endpoint);
-        await UntilAsync(
+        await Wait.UntilAsync(
             async () => await client.Maintenance.EncryptionStatusAsync(server.Endpoint)
-                is EncryptionStatusResponse { PlainFiles.Count: 0, OldKeyFiles.Count: 0 }, server);
+                is EncryptionStatusResponse { PlainFiles.Count: 0, OldKeyFiles.Count: 0 }, log: () => server.Log);
         Revision = (await client.Kv.PutAsync(Marker, Marker)).Header.Revision;
         server.Ctl.Run("snapshot", "save", Snapshot);
-        await UntilAsync(() => IsArchivedAsync(Revision), server);
+        await Wait.UntilAsync(() => IsArchivedAsync(Revision), log: () => server.Log);
         server.Stop();
     }
 

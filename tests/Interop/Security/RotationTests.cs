@@ -1,7 +1,6 @@
 using Etcd.Client;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop.Security;
 
@@ -44,7 +43,7 @@ public sealed class RotationTests : IDisposable
             await RevokeOneAsync(cluster.Members, next, both, revoked);
             await writers.WaitForEachAsync();
         }
-        Assert.All(cluster.Members, static member => RunningLog.MustSay(() => member.Log, "reloaded revocation list"));
+        Assert.All(cluster.Members, static member => Wait.ForText(() => member.Log, "reloaded revocation list"));
         TestContext.Current.SendDiagnosticMessage("{0}", writers);
     }
 

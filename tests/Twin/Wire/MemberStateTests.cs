@@ -53,8 +53,8 @@ public sealed class MemberStateTests
         await ExpectAsync(a, "healthy", Accepts);
 
         b.Kill();
-        while (await OutcomeAsync(a, s_calls.Single(static call => call.Name == "watch that needs a leader").Bytes, limit: null) == Accepts)
-            await Task.Delay(100);
+        await Wait.UntilAsync(
+            async () => await OutcomeAsync(a, s_calls.Single(static call => call.Name == "watch that needs a leader").Bytes, limit: null) != Accepts);
         await ExpectAsync(
             a, "has lost its quorum", Accepts,
             ("put", Silent), ("read", Silent), ("renewal", Silent), ("watch that needs a leader", Rejects));

@@ -9,7 +9,6 @@ using Etcd.Http.Http2;
 using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
-using Etcd.Http.Tests.Support;
 using Etcd.TestKit;
 
 namespace Etcd.Http.Tests.Http2.Support;
@@ -17,9 +16,6 @@ namespace Etcd.Http.Tests.Http2.Support;
 /// <summary>A connection in memory, with a client that writes its frames by hand.</summary>
 internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
 {
-    // Longer than any answer takes: a test that waits for the wrong one fails instead of blocking all others.
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
-
     private readonly Pipe _toServer = new();
     private readonly Pipe _toClient;
     private readonly Func<Http2Stream, Task> _application;
@@ -90,7 +86,7 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
 
     public async Task<Frame> ReceiveAsync(FrameType type)
     {
-        while (await ReceiveAsync().WaitAsync(s_patience) is { } frame)
+        while (await ReceiveAsync().WaitAsync(Wait.Limit) is { } frame)
         {
             if (frame.Type == type)
                 return frame;
@@ -102,7 +98,7 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
     public async Task<byte[]> ReceiveBodyAsync(int stream)
     {
         var body = new MemoryStream();
-        while (await ReceiveAsync().WaitAsync(s_patience) is { } frame)
+        while (await ReceiveAsync().WaitAsync(Wait.Limit) is { } frame)
         {
             if (frame.Stream != stream)
                 continue;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -14,7 +13,7 @@ namespace Etcd.Hosting.Tests;
 public sealed class EffectTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly MessageSink _log = new();
+    private readonly LogLines _log = new();
 
     public void Dispose() => _folder.Dispose();
 
@@ -95,12 +94,5 @@ public sealed class EffectTests : IDisposable
         ParsedCommandLine parsed = CommandLine.Parse(arguments, new Dictionary<string, string>(StringComparer.Ordinal));
         Assert.Null(parsed.Failure);
         return EtcdServer.StartAsync(parsed.Options, new Logger(_log, LogLevel.Info, TimeProvider.System), TestContext.Current.CancellationToken);
-    }
-
-    private sealed class MessageSink : ILogSink
-    {
-        public ConcurrentQueue<string> Messages { get; } = new();
-
-        public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) => Messages.Enqueue(message);
     }
 }

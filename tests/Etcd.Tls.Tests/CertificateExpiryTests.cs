@@ -17,19 +17,20 @@ public sealed class CertificateExpiryTests : IDisposable
     {
         TestPair pair = _pki.Issue("soon", ends: TimeSpan.FromDays(40));
         using TlsPolicy policy = TlsPolicy.Load(new TlsSettings { CertFile = pair.Cert, KeyFile = pair.Key, TrustedCaFile = _pki.CaFile }, Logger.None, _clock);
-        (Logger log, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger log = sink.Log;
         var expiry = new CertificateExpiry([policy], new MetricRegistry(), log, _clock);
         expiry.Look();
-        Assert.Empty(sink.Lines);
+        Assert.Empty(sink.All);
         Assert.Empty(expiry.Warnings());
         _clock.Advance(TimeSpan.FromDays(11));
         expiry.Look();
         expiry.Look();
-        Assert.Contains("certificate=CN=soon kind=own flag=--cert-file", Assert.Single(sink.Lines), StringComparison.Ordinal);
+        Assert.Contains("certificate=CN=soon kind=own flag=--cert-file", Assert.Single(sink.All), StringComparison.Ordinal);
         Assert.Contains("own certificate \"CN=soon\" (--cert-file) expires on", Assert.Single(expiry.Warnings()), StringComparison.Ordinal);
         _clock.Advance(TimeSpan.FromDays(1));
         expiry.Look();
-        Assert.Equal(2, sink.Lines.Count);
+        Assert.Equal(2, sink.All.Count);
         // A renewed certificate ends the warnings, without a restart.
         _pki.Replace(pair, _pki.Issue("soon", ends: TimeSpan.FromDays(300)));
         Assert.Empty(expiry.Warnings());

@@ -1,5 +1,6 @@
 using System.Net;
 using Etcd.Foundation.Logging;
+using Etcd.TestKit;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Tests.Support;
 
@@ -15,29 +16,31 @@ public sealed class HandshakeLogTests
     public void Write_SameCauseAndCaller_OncePerMinute()
     {
         var clock = new ManualClock();
-        (Logger logger, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger logger = sink.Log;
         var log = new HandshakeLog(logger, clock);
         for (int i = 0; i < 5; i++)
             log.Write(ListenerKind.Client, new IPEndPoint(IPAddress.Loopback, 1000 + i), "", s_notTls);
-        Assert.Single(sink.Lines);
+        Assert.Single(sink.All);
         log.Write(ListenerKind.Client, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 1), "", s_notTls);
         log.Write(ListenerKind.Client, s_caller, "", HandshakeTexts.NoCertificate(new TlsSettings()));
-        Assert.Equal(3, sink.Lines.Count);
+        Assert.Equal(3, sink.All.Count);
         clock.Advance(TimeSpan.FromMinutes(1));
         log.Write(ListenerKind.Client, s_caller, "", s_notTls);
-        Assert.EndsWith("suppressed=4", sink.Lines.Last(), StringComparison.Ordinal);
+        Assert.EndsWith("suppressed=4", sink.All.Last(), StringComparison.Ordinal);
     }
 
     /// <summary>Whoever has many addresses must not fill the memory.</summary>
     [Fact]
     public void Write_ManyCallers_IsBounded()
     {
-        (Logger logger, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger logger = sink.Log;
         var log = new HandshakeLog(logger, new ManualClock());
         for (int i = 0; i < 10_000; i++)
             log.Write(ListenerKind.Peer, new IPEndPoint(new IPAddress([10, 0, (byte)(i >> 8), (byte)i]), 1), "", s_notTls);
-        Assert.Equal(10_000, sink.Lines.Count);
+        Assert.Equal(10_000, sink.All.Count);
         log.Write(ListenerKind.Peer, new IPEndPoint(new IPAddress([10, 0, 0, 0]), 1), "", s_notTls);
-        Assert.Equal(10_001, sink.Lines.Count); // Forgotten, so told again.
+        Assert.Equal(10_001, sink.All.Count); // Forgotten, so told again.
     }
 }

@@ -82,7 +82,7 @@ public sealed class LateFilesTests : IDisposable
         File.AppendAllText(server.Cert, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
         await using TlsServer host = await TlsServer.StartAsync(Served(server));
         await AskAsync(host, client: null);
-        Assert.Contains(host.Sink.Lines, static line => line.Contains("x509: malformed certificate", StringComparison.Ordinal));
+        Assert.Contains(host.Sink.All, static line => line.Contains("x509: malformed certificate", StringComparison.Ordinal));
     }
 
     public void Dispose() => _pki.Dispose();

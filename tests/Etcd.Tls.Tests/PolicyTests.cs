@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Tls.Tests;
 
@@ -100,10 +99,11 @@ public sealed class PolicyTests : IDisposable
     [InlineData(true, 0)]
     public void Load_AllowedHostnames_CountOnlyWhereCertificatesAreAskedFor(bool asks, int warnings)
     {
-        (Logger log, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger log = sink.Log;
         TlsSettings settings = Served(_pki.Issue()) with { AllowedHostnames = ["a.example"], TrustedCaFile = asks ? _pki.CaFile : "" };
         TlsPolicy.Load(settings, log, TimeProvider.System).Dispose();
-        Assert.Equal(warnings, sink.Lines.Count(static line => line.Contains("--client-cert-allowed-hostname has no effect", StringComparison.Ordinal)));
+        Assert.Equal(warnings, sink.All.Count(static line => line.Contains("--client-cert-allowed-hostname has no effect", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -121,9 +121,10 @@ public sealed class PolicyTests : IDisposable
 
     private static void Warned(TlsSettings settings, string text, string cure)
     {
-        (Logger log, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger log = sink.Log;
         TlsPolicy.Load(settings, log, TimeProvider.System).Dispose();
-        string line = Assert.Single(sink.Lines);
+        string line = Assert.Single(sink.All);
         Assert.Contains(text, line, StringComparison.Ordinal);
         Assert.Contains(cure, line, StringComparison.Ordinal);
     }

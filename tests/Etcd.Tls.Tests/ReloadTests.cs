@@ -20,7 +20,7 @@ public sealed class ReloadTests : IDisposable
         await AskAsync(old);
         using HttpClient fresh = host.NewClient(_pki);
         await AskAsync(fresh);
-        Assert.Single(host.Sink.Lines, static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
+        Assert.Single(host.Sink.All, static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
     }
 
     /// <summary>All that can be wrong with a replacement leaves the good one in use, with one line in the log.</summary>
@@ -51,7 +51,7 @@ public sealed class ReloadTests : IDisposable
             using HttpClient client = host.NewClient(_pki);
             await AskAsync(client);
         }
-        Assert.Single(host.Sink.Lines, line => line.StartsWith("refused a changed certificate", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
+        Assert.Single(host.Sink.All, line => line.StartsWith("refused a changed certificate", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
     }
 
     /// <summary>The first stage of a change of CA: both are trusted. etcd reads the bundle once and needs a restart here.</summary>
@@ -110,7 +110,7 @@ public sealed class ReloadTests : IDisposable
         Directory.CreateSymbolicLink(data, Path.Combine(mount, "two"));
         using HttpClient client = host.NewClient(_pki);
         await AskAsync(client);
-        Assert.Contains(host.Sink.Lines, static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
+        Assert.Contains(host.Sink.All, static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
     }
 
     public void Dispose()

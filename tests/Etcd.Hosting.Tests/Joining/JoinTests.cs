@@ -79,7 +79,8 @@ public sealed class JoinTests
         await cluster.StopAsync("a");
 
         Assert.Single(cluster.Log.Split('\n'), static line => line.StartsWith("rejected a join request", StringComparison.Ordinal));
-        Assert.Contains("rejected further requests at the peer port member.join 127.0.0.1", cluster.Log, StringComparison.Ordinal);
+        Assert.Contains(
+            "rejected further requests at the peer port verb=member.join remote-addr=127.0.0.1", cluster.Log, StringComparison.Ordinal);
         string[] audit = [.. File.ReadLines(cluster.PathOf("a", "log/audit.log")).Where(static line => line.Contains("member.join"))];
         Assert.Equal(2, audit.Length);
         Assert.Contains("\"count\":\"5\"", audit[1], StringComparison.Ordinal);
@@ -290,7 +291,7 @@ public sealed class JoinTests
         await cluster.StartAsync("a");
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
         using var go = new GoMember(cluster.PathOf("b", "etcd.yaml"));
-        await cluster.UntilLoggedAsync("capabilities of all members False");
+        await cluster.UntilLoggedAsync("capabilities of all members all-run-this-program=False");
 
         await RejectedAsync(AskAsync(await cluster.InviteAsync("c")), "runs Go's etcd");
 

@@ -11,14 +11,14 @@ using Etcd.TestKit;
 namespace Etcd.Hosting.Tests.Joining;
 
 /// <summary>Members that <c>etcd init</c> and <c>etcd join</c> set up, running in this process. The first is a.</summary>
-internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
+internal sealed class ManagedCluster : IAsyncDisposable
 {
     private readonly TempDirectory _root = new();
     private readonly ConcurrentDictionary<string, (int Client, int Peer)> _ports = new();
     private readonly ConcurrentDictionary<string, IRunningServer> _running = new();
-    private readonly ConcurrentQueue<string> _log = new();
+    private readonly LogLines _log = new(LogLevel.Debug);
 
-    public string Log => string.Join('\n', _log);
+    public string Log => _log.Text;
 
     /// <summary>Applied to every member before its start. By default no learner is promoted.</summary>
     public Action<ServerOptions> Adjust { get; set; } = static options => options.Member.Autopilot.PromotesLearners = false;
@@ -80,8 +80,7 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         ServerOptions options = OptionsOf(folder);
         (options.UnsafeNoFsync, options.Member.WalSegmentBytes) = (true, 1 << 20);
         Adjust(options);
-        var log = new Logger(this, LogLevel.Debug, TimeProvider.System);
-        _running[folder] = await ServerStart.RunAsync(options, log, cancellation ?? Cancellation);
+        _running[folder] = await ServerStart.RunAsync(options, _log.Log, cancellation ?? Cancellation);
     }
 
     public EtcdServer ServerOf(string folder) => (EtcdServer)_running[folder];
@@ -115,9 +114,6 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         await Task.WhenAll(_running.Keys.Select(StopAsync));
         _root.Dispose();
     }
-
-    void ILogSink.Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) =>
-        _log.Enqueue($"{message} {string.Join(' ', fields.ToArray().Select(static field => field.Value))}");
 
     public Task<string> SetUpAsync(string command, string name, string folder, params string[] more)
     {

@@ -298,7 +298,7 @@ public sealed class RejoinTests
         await cluster.WipeAsync("a");
 
         Task[] starts = [cluster.StartAsync("c"), cluster.StartAsync("a")];
-        await cluster.UntilLoggedAsync("does not vote or serve meanwhile the cluster has no quorum");
+        await cluster.UntilLoggedAsync("does not vote or serve meanwhile error=the cluster has no quorum");
         Assert.False(Directory.Exists(cluster.PathOf("a", "data")));
         await Task.WhenAll([cluster.StartAsync("b"), .. starts]);
 

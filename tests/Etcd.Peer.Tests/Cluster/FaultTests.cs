@@ -140,7 +140,7 @@ public sealed class FaultTests
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 1 });
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
         nodes[1].Network.AddPeer(1, [nodes[0].Url]);
-        await Wait.UntilAsync(() => nodes[0].Log.Count("established TCP streaming connection", "stream-writer-type", "remote-peer-id=2;") >= 4);
+        await Wait.UntilAsync(() => nodes[0].Log.Count("established TCP streaming connection", "stream-writer-type", "remote-peer-id=2 ") >= 4);
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 2 });
         await Wait.UntilAsync(() => !nodes[1].Member.Received.IsEmpty);
         Assert.Equal(2ul, nodes[1].Member.Received.First().Term);

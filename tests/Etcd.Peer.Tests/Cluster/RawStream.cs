@@ -19,7 +19,7 @@ internal sealed class RawStream : IDisposable
     /// <param name="from">Id of the member that opens the stream.</param>
     public static async Task<RawStream> OpenAsync(TestNode node, StreamKind kind, ulong from, int receiveBufferBytes = 0)
     {
-        int Established() => node.Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={from:x};");
+        int Established() => node.Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={from:x} ");
         int before = Established();
         var client = new TcpClient { NoDelay = true };
         if (receiveBufferBytes > 0)

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
-using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.TestKit;
 using Etcd.Tls;
@@ -20,8 +18,8 @@ internal sealed class TestNode : IAsyncDisposable
         Options = options;
         Member = new FakeMember(id, clusterId);
         Answers = new FakeAnswers(clusterId);
-        Network = new PeerNetwork(options, Metrics, TimeProvider.System, Log.Logger);
-        _listener = new PeerListener(Network, Answers, options, Log.Logger) { IsDataOpenTo = (_, _) => IsDataOpen };
+        Network = new PeerNetwork(options, Metrics, TimeProvider.System, Log.Log);
+        _listener = new PeerListener(Network, Answers, options, Log.Log) { IsDataOpenTo = (_, _) => IsDataOpen };
     }
 
     public bool IsDataOpen { get; set; } = true;
@@ -34,7 +32,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public MetricRegistry Metrics { get; } = new();
 
-    public RecordedLog Log { get; } = new();
+    public LogLines Log { get; } = new();
 
     public PeerOptions Options { get; }
 
@@ -94,7 +92,7 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task WaitForStreamsAsync(TestNode peer)
     {
         string id = $"{peer.Member.MemberId:x}";
-        await Wait.UntilAsync(() => Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={id};") >= 2);
+        await Wait.UntilAsync(() => Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={id} ") >= 2);
     }
 
     /// <summary>Closes the listener, as a process that dies.</summary>
@@ -107,7 +105,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public Task ListenAgainAsync()
     {
-        _listener = new PeerListener(Network, Answers, Options, Log.Logger);
+        _listener = new PeerListener(Network, Answers, Options, Log.Log);
         return ListenAsync(new IPEndPoint(IPAddress.Loopback, Port));
     }
 
@@ -122,27 +120,5 @@ internal sealed class TestNode : IAsyncDisposable
         _listener.Listen(endPoint, Options.Tls is { } tls ? listener => tls.Secure(listener, ListenerKind.Peer) : null);
         await _listener.StartAsync(CancellationToken.None);
         Port = _listener.EndPoints.Single() is IPEndPoint bound ? bound.Port : 0;
-    }
-}
-
-/// <summary>Log lines, to be looked at by tests.</summary>
-internal sealed class RecordedLog : ILogSink
-{
-    private readonly ConcurrentQueue<string> _lines = [];
-
-    public RecordedLog() => Logger = new Logger(this, LogLevel.Info, TimeProvider.System);
-
-    public Logger Logger { get; }
-
-    public string Text => string.Join('\n', _lines);
-
-    public int Count(params string[] parts) => _lines.Count(line => parts.All(part => line.Contains(part, StringComparison.Ordinal)));
-
-    public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
-    {
-        var line = new StringBuilder($"{time:HH:mm:ss.fff} {level} {message}");
-        foreach (LogField field in fields)
-            line.Append($" {field.Name}={(field.Value is IEnumerable<string> texts ? string.Join(',', texts) : field.Value)};");
-        _lines.Enqueue(line.ToString());
     }
 }

@@ -47,7 +47,7 @@ public sealed class TransportTests : IDisposable
         await using TestNode caller = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { Tls = refused });
         await using TestNode judge = await TestNode.StartAsync(2, options: TestNode.QuickOptions with { Tls = strict });
         caller.Network.AddPeer(2, [judge.Url]);
-        await Wait.UntilAsync(() => caller.Log.Count("prober detected unhealthy status", "error=remote error: tls: bad certificate;", "--peer-cert-allowed-cn") > 0);
+        await Wait.UntilAsync(() => caller.Log.Count("prober detected unhealthy status", "error=remote error: tls: bad certificate ", "--peer-cert-allowed-cn") > 0);
         using var calls = new PeerCalls(caller.Options);
         PeerCallException refusal = await Assert.ThrowsAsync<PeerCallException>(() => calls.VersionAsync(judge.Url, CancellationToken.None));
         Assert.EndsWith("/version: remote error: tls: bad certificate", refusal.Message, StringComparison.Ordinal);

@@ -7,6 +7,7 @@ using Etcd.Raft;
 using Etcd.Server.Peers;
 using Etcd.Server.Snapshots;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Interop;
 
@@ -26,8 +27,8 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
     {
         Answers = new FakeAnswers(0);
         var options = new PeerOptions();
-        Network = new PeerNetwork(options, new MetricRegistry(), TimeProvider.System, Log.Logger);
-        _listener = new PeerListener(Network, new AnswersOf(this), options, Log.Logger);
+        Network = new PeerNetwork(options, new MetricRegistry(), TimeProvider.System, Log.Log);
+        _listener = new PeerListener(Network, new AnswersOf(this), options, Log.Log);
         Calls = new PeerCalls(options);
     }
 
@@ -41,7 +42,7 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
 
     public FakeAnswers Answers { get; private set; }
 
-    public RecordedLog Log { get; } = new();
+    public LogLines Log { get; } = new();
 
     public PeerNetwork Network { get; }
 

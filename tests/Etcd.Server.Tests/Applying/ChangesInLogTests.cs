@@ -2,6 +2,7 @@ using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
 using Etcd.Store.Apply;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Server.Tests.Applying;

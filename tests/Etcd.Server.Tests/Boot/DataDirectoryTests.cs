@@ -44,7 +44,7 @@ public sealed class DataDirectoryTests : IDisposable
         if (OperatingSystem.IsWindows())
             return;
         MemberOptions options = Options(_folder.Combine("data"));
-        var log = new LastLine();
+        var log = new LogLines();
         var logger = new Logger(log, LogLevel.Warn, TimeProvider.System);
         Prepare(options, logger);
         Prepare(options, logger);
@@ -52,7 +52,7 @@ public sealed class DataDirectoryTests : IDisposable
         File.SetUnixFileMode(options.MemberDirectory, FilePermissions.PrivateDirectory | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute);
         Prepare(options, logger);
         Assert.Equal(
-            $"check file permission: directory \"{options.MemberDirectory}\" exist, but the permission is \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible unprivileged access to the data",
+            $"check file permission error=directory \"{options.MemberDirectory}\" exist, but the permission is \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible unprivileged access to the data",
             log.Text);
     }
 
@@ -91,14 +91,6 @@ public sealed class DataDirectoryTests : IDisposable
         ClientUrls = [],
         InitialCluster = "",
     };
-
-    private sealed class LastLine : ILogSink
-    {
-        public string Text { get; private set; } = "";
-
-        public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) =>
-            Text = $"{message}: {fields[0].Value}";
-    }
 
     /// <summary>A disk with a database of another user, and little room.</summary>
     private sealed class ForeignDisk(string owner) : IFileSystem

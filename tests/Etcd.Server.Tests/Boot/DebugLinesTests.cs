@@ -4,6 +4,7 @@ using Etcd.Server.Tests.Crashes;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Watch;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Google.Protobuf;
 

@@ -1,6 +1,7 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Tests.Crashes;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Boot;

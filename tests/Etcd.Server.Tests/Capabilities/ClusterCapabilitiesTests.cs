@@ -5,6 +5,7 @@ using Etcd.Server.Tests.Loop;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Capabilities;

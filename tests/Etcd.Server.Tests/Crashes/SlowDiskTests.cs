@@ -1,6 +1,7 @@
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Google.Protobuf;
 

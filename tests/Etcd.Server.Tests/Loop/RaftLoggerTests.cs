@@ -1,12 +1,15 @@
 using Etcd.Foundation.Logging;
 using Etcd.Raft;
 using Etcd.Server.Loop;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Loop;
 
 public sealed class RaftLoggerTests
 {
-    private readonly List<string> _lines = [];
+    private readonly LogLines _log = new();
+
+    private IEnumerable<string> Lines => _log.Heads.Select(static head => $"{head.Level} {head.Message}");
 
     [Theory]
     [InlineData(0, 0xb, "raft.node: a elected leader b at term 3")]
@@ -16,7 +19,7 @@ public sealed class RaftLoggerTests
     public void LeaderChanged_SpeaksAsGoDoes(ulong before, ulong now, string? line)
     {
         NewLogger(LogLevel.Info).LeaderChanged(before, now, term: 3);
-        Assert.Equal(line is null ? [] : [$"Info {line}"], _lines);
+        Assert.Equal(line is null ? [] : [$"Info {line}"], Lines);
     }
 
     [Fact]
@@ -26,13 +29,8 @@ public sealed class RaftLoggerTests
         Assert.False(logger.IsEnabled(RaftLogLevel.Info));
         Assert.True(logger.IsEnabled(RaftLogLevel.Warning));
         logger.Write(RaftLogLevel.Error, "x");
-        Assert.Equal(["Error x"], _lines);
+        Assert.Equal(["Error x"], Lines);
     }
 
-    private RaftLogger NewLogger(LogLevel minimum) => new(0xa, new Logger(new Sink(_lines), minimum, TimeProvider.System));
-
-    private sealed class Sink(List<string> lines) : ILogSink
-    {
-        public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) => lines.Add($"{level} {message}");
-    }
+    private RaftLogger NewLogger(LogLevel minimum) => new(0xa, new Logger(_log, minimum, TimeProvider.System));
 }

@@ -1,5 +1,6 @@
 using Etcd.Server.Peers;
 using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Repairing;

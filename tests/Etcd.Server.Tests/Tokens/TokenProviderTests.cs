@@ -13,7 +13,7 @@ public sealed class TokenProviderTests : IDisposable
     private static readonly Lazy<byte[]> s_other = new(static () => JwtTokensTests.MakeKeys("RS256").PrivatePem);
 
     private readonly TempDirectory _folder = new();
-    private readonly StringSink _log = new();
+    private readonly LogLines _log = new();
 
     public TokenProviderTests()
     {
@@ -67,7 +67,7 @@ public sealed class TokenProviderTests : IDisposable
         BootException refusal = Assert.Throws<BootException>(() => Open(specification));
         Assert.Equal((error, 1), (refusal.Message, refusal.ExitCode));
         Assert.StartsWith("--auth-token", refusal.Cure, StringComparison.Ordinal);
-        Assert.Contains(logged, _log.ToString().Replace("\"", "\\\"", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.Contains(logged, _log.Text.Replace("\"", "\\\"", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -76,14 +76,14 @@ public sealed class TokenProviderTests : IDisposable
     public void Open_KeysThatGoStartsWith_Warns(string specification, string logged)
     {
         Open(specification);
-        Assert.Contains(logged, _log.ToString(), StringComparison.Ordinal);
+        Assert.Contains(logged, _log.Text, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Open_UnknownJwtOption_IsNamedAndIgnored()
     {
         Open("jwt,priv-key=$/secret,sign-method=HS256,zeal=1,alarm=2");
-        Assert.Contains("unknown JWT options", _log.ToString(), StringComparison.Ordinal);
+        Assert.Contains("unknown JWT options", _log.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,10 +92,10 @@ public sealed class TokenProviderTests : IDisposable
         if (OperatingSystem.IsWindows())
             return;
         Open("jwt,priv-key=$/secret,sign-method=HS256");
-        Assert.DoesNotContain("can be read by other users", _log.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("can be read by other users", _log.Text, StringComparison.Ordinal);
         File.SetUnixFileMode(_folder.Combine("secret"), UnixFileMode.UserRead | UnixFileMode.OtherRead);
         Open("jwt,priv-key=$/secret,sign-method=HS256");
-        Assert.Contains("can be read by other users", _log.ToString(), StringComparison.Ordinal);
+        Assert.Contains("can be read by other users", _log.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,20 +116,5 @@ public sealed class TokenProviderTests : IDisposable
         File.WriteAllBytes(path, content);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-    }
-
-    private sealed class StringSink : ILogSink
-    {
-        private readonly StringBuilder _lines = new();
-
-        public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
-        {
-            _lines.Append(message);
-            foreach (LogField field in fields)
-                _lines.Append(' ').Append(field.Name).Append('=').Append(field.Value);
-            _lines.AppendLine();
-        }
-
-        public override string ToString() => _lines.ToString();
     }
 }

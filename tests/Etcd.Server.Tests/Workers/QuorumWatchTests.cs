@@ -6,6 +6,7 @@ using Etcd.Server.Workers;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Workers;

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Workers;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Workers;
 

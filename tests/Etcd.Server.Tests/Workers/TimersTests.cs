@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Workers;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Workers;
 

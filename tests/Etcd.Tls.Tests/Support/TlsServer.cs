@@ -18,12 +18,12 @@ internal sealed class TlsServer : IAsyncDisposable
 {
     private readonly WebApplication _application;
 
-    private TlsServer(WebApplication application, TlsPolicy policy, CollectingSink sink, int port) =>
+    private TlsServer(WebApplication application, TlsPolicy policy, LogLines sink, int port) =>
         (_application, Policy, Sink, Port) = (application, policy, sink, port);
 
     public TlsPolicy Policy { get; }
 
-    public CollectingSink Sink { get; }
+    public LogLines Sink { get; }
 
     public int Port { get; }
 
@@ -31,7 +31,8 @@ internal sealed class TlsServer : IAsyncDisposable
         TlsSettings settings, TlsEngine engine = TlsEngine.BestAvailable, ListenerKind kind = ListenerKind.Client, bool acceptsClearText = false,
         TimeProvider? clock = null, Etcd.Tls.Verification.INameLookup? lookup = null)
     {
-        (Logger log, CollectingSink sink) = CollectingSink.Create();
+        var sink = new LogLines();
+        Logger log = sink.Log;
         TlsPolicy policy = TlsPolicy.Load(settings, log, clock ?? TimeProvider.System, lookup, engine);
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Etcd.Archive.Stores.AzureBlob;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -13,7 +14,7 @@ public sealed class AzuriteTests : BucketContract, IClassFixture<SharedServer<Az
 
     private readonly SharedServer<Azurite> _shared;
     private readonly ScriptedHttpServer _issuer;
-    private readonly SteppedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
     private int _expiredTokens;
 
     public AzuriteTests(SharedServer<Azurite> shared) => (_shared, _issuer) = (shared, new ScriptedHttpServer(Issue));
@@ -57,7 +58,7 @@ public sealed class AzuriteTests : BucketContract, IClassFixture<SharedServer<Az
             await File.WriteAllTextAsync(folder.Combine("token"), token + "\n", Token);
             Assert.True(await store.CreateAsync(token, new byte[1], Token));
             Assert.Equal(token, _issuer.Requests.Last().Form["client_assertion"]);
-            _clock.Advance(3600);
+            _clock.Advance(TimeSpan.FromSeconds(3600));
         }
         Assert.Equal("urn:ietf:params:oauth:client-assertion-type:jwt-bearer", _issuer.Requests.Last().Form["client_assertion_type"]);
     }

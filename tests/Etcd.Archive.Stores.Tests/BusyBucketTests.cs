@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
 using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
@@ -125,25 +126,5 @@ public sealed class BusyBucketTests : IDisposable
         AwsEnvironment.Use(_bucket.Endpoint);
         CloudEnvironment.Use(_bucket.Endpoint, _issuer.Endpoint);
         return ObjectStores.Open($"{cloud}://archive/etcd", TimeSpan.FromSeconds(30), _clock, isPatient ? _warnings.Enqueue : null);
-    }
-
-    /// <summary>A clock that jumps to the end of each pause.</summary>
-    private sealed class SkippingClock : TimeProvider
-    {
-        private long _ticks;
-
-        public double Seconds => GetElapsedTime(0).TotalSeconds;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _ticks);
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddTicks(GetTimestamp());
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Interlocked.Add(ref _ticks, dueTime.Ticks);
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
-        }
     }
 }

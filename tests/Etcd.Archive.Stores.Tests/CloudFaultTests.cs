@@ -4,6 +4,7 @@ using Etcd.Archive.Forks;
 using Etcd.Archive.Stores.Rest;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
+using Microsoft.Extensions.Time.Testing;
 using static Etcd.TestKit.Fakes.GoogleMock;
 using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
@@ -14,7 +15,7 @@ public sealed class CloudFaultTests : IDisposable
 {
     private const string Azure = "azblob", Google = "gs";
 
-    private readonly SteppedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
     private readonly ScriptedHttpServer _bucket, _issuer;
     private Func<Request, string> _respond = static _ => "";
     private Func<string?> _issuerFault = static () => null;
@@ -70,13 +71,13 @@ public sealed class CloudFaultTests : IDisposable
             asked.TrySetResult();
             return Response(503);
         };
-        _clock.Advance(1800);
+        _clock.Advance(TimeSpan.FromSeconds(1800));
         await store.ListAsync("", Token);
         await asked.Task.WaitAsync(TimeSpan.FromSeconds(30), Token);
         await store.ListAsync("", Token);
         Assert.Equal(2, _issuer.Requests.Count);
 
-        _clock.Advance(1780);
+        _clock.Advance(TimeSpan.FromSeconds(1780));
         await Failure.AssertAsync(store.ListAsync("", Token), "got no token", "status page");
         int faults = 1;
         _issuerFault = () => faults-- > 0 ? Response(503) : null;
@@ -113,7 +114,7 @@ public sealed class CloudFaultTests : IDisposable
             honours = true;
             Assert.True(await store.CreateAsync("a", new byte[1], Token));
             honours = false;
-            _clock.Advance(60);
+            _clock.Advance(TimeSpan.FromSeconds(60));
         }
     }
 

@@ -11,14 +11,17 @@ using Etcd.TestKit.Disks;
 namespace Etcd.Audit.Tests;
 
 /// <summary>An audit log whose thread, timers and disk do only what the test tells them.</summary>
-internal sealed class Bench : TimeProvider, IDisposable
+internal sealed class Bench : IDisposable
 {
     public const string LogPath = "/log/audit.log";
 
-    private TimeSpan _now;
-    private TimerCallback? _tick;
+    private readonly ManualTimerClock _clock = new();
 
-    public Bench() => Disk.CreateDirectory("/data");
+    public Bench()
+    {
+        _clock.SetUtcNow(new DateTimeOffset(2026, 12, 26, 14, 5, 0, TimeSpan.Zero));
+        Disk.CreateDirectory("/data");
+    }
 
     public ManualLoop Loop { get; } = new();
 
@@ -39,15 +42,13 @@ internal sealed class Bench : TimeProvider, IDisposable
         [.. Files.SelectMany(static file => file.Read()).Select(static each => each.Line).OfType<AuditLine>()
             .OrderBy(static line => line.Sequence)];
 
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
     public static AuditFile FileOf(IEnumerable<string> lines) =>
         new("f", () => new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => line + "\n")))));
 
     public Bench Start()
     {
         Member = Member with { CommittedIndex = Index };
-        Log = AuditLog.Open(Disk, Options, Member, Loop, this, Logger.None);
+        Log = AuditLog.Open(Disk, Options, Member, Loop, _clock, Logger.None);
         Step();
         return this;
     }
@@ -60,7 +61,7 @@ internal sealed class Bench : TimeProvider, IDisposable
         subject.Begin(Log.MaxSubjectBytes);
         describe(subject);
         subject.EndDeleted();
-        var happened = new AuditEvent { UtcTicks = GetUtcNow().UtcTicks, Verb = verb, Index = ++Index, Result = StatusCode.Ok };
+        var happened = new AuditEvent { UtcTicks = _clock.GetUtcNow().UtcTicks, Verb = verb, Index = ++Index, Result = StatusCode.Ok };
         Log.Add(ref happened, subject);
         Log.Advance(Index);
     }
@@ -73,23 +74,13 @@ internal sealed class Bench : TimeProvider, IDisposable
 
     public void Step(int afterSeconds = 0)
     {
-        _now += TimeSpan.FromSeconds(afterSeconds);
+        _clock.Advance(TimeSpan.FromSeconds(afterSeconds));
         Loop.Run();
     }
 
-    public void Tick() => _tick!(null);
+    public void Tick() => _clock.Fire();
 
     public Verification Verify() => ChainVerifier.Verify(Files, [], []);
-
-    public override long GetTimestamp() => _now.Ticks;
-
-    public override DateTimeOffset GetUtcNow() => new DateTimeOffset(2026, 12, 26, 14, 5, 0, TimeSpan.Zero) + _now;
-
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-    {
-        _tick = period > TimeSpan.Zero ? callback : _tick;
-        return base.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
 
     public void Dispose()
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.TestKit;
 
 namespace Etcd.Cli.Tests;
 
@@ -10,7 +11,7 @@ public sealed class ProgressLineTests
     public void Progress_BetweenResults_KeepsEachOnItsOwnLine(bool isScreen, string shown)
     {
         using var screen = new MemoryStream();
-        var clock = new HandTimer();
+        var clock = new ManualTimerClock();
         var terminal = new Terminal(Stream.Null, new ByteWriter(screen), new ByteWriter(screen), new Dictionary<string, string>())
         {
             IsErrorOnScreen = () => isScreen,
@@ -20,24 +21,13 @@ public sealed class ProgressLineTests
         {
             progress.Show(static () => "too short to be seen");
             progress.Show(static () => "1 of 2");
-            clock.Fire(null);
+            clock.Fire();
             progress.Print("result");
             progress.Show(static () => "2 of 2");
-            clock.Fire(null);
+            clock.Fire();
         }
-        clock.Fire(null);
+        clock.Fire();
 
         Assert.Equal(shown, Encoding.UTF8.GetString(screen.ToArray()));
-    }
-
-    private sealed class HandTimer : TimeProvider
-    {
-        public TimerCallback Fire { get; private set; } = static _ => { };
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Fire = callback;
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        }
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Internal;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Client.Extensions.Tests;
 
@@ -65,9 +66,9 @@ public abstract class CacheContract
             AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(relativeMinutes),
             SlidingExpiration = TimeSpan.FromHours(1),
         });
-        Clock.UtcNow += TimeSpan.FromMinutes(9);
+        Clock.Advance(TimeSpan.FromMinutes(9));
         Assert.NotNull(Cache.Get("k"));
-        Clock.UtcNow += TimeSpan.FromMinutes(2);
+        Clock.Advance(TimeSpan.FromMinutes(2));
         Assert.Null(Cache.Get("k"));
     }
 
@@ -76,7 +77,7 @@ public abstract class CacheContract
     {
         Cache.Set("k", [1], new() { AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(1) });
         Cache.Set("k", [2], s_forEver);
-        Clock.UtcNow += TimeSpan.FromDays(1);
+        Clock.Advance(TimeSpan.FromDays(1));
         Assert.Equal([2], Cache.Get("k"));
     }
 
@@ -92,11 +93,10 @@ public abstract class CacheContract
         await writing;
     }
 
-    protected sealed class SettableClock : TimeProvider, ISystemClock
+    /// <summary>Microsoft's own cache takes its clock as an <see cref="ISystemClock"/>.</summary>
+    protected sealed class SettableClock() : FakeTimeProvider(DateTimeOffset.UtcNow), ISystemClock
     {
-        public DateTimeOffset UtcNow { get; set; } = DateTimeOffset.UtcNow;
-
-        public override DateTimeOffset GetUtcNow() => UtcNow;
+        public DateTimeOffset UtcNow => GetUtcNow();
     }
 }
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Client.Extensions.Tests;
 
@@ -24,14 +25,14 @@ public sealed class CacheTests(SharedServer server)
     [Fact]
     public async Task Entry_WithAbsoluteExpiration_EndsOnTime()
     {
-        var clock = new ManualClock();
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         using EtcdClient client = server.Etcd.CreateClient();
         var cache = new EtcdCache(client, "absolute/", clock);
 
         await cache.SetAsync("a", [1], new DistributedCacheEntryOptions { AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(10) }, Cancellation);
-        clock.Now += TimeSpan.FromMinutes(9);
+        clock.Advance(TimeSpan.FromMinutes(9));
         Assert.NotNull(await cache.GetAsync("a", Cancellation));
-        clock.Now += TimeSpan.FromMinutes(1);
+        clock.Advance(TimeSpan.FromMinutes(1));
         Assert.Null(await cache.GetAsync("a", Cancellation));
     }
 
@@ -57,12 +58,5 @@ public sealed class CacheTests(SharedServer server)
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
             cache.SetAsync("a", [1], new DistributedCacheEntryOptions { AbsoluteExpiration = DateTimeOffset.UnixEpoch }, Cancellation));
-    }
-
-    private sealed class ManualClock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = DateTimeOffset.UtcNow;
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

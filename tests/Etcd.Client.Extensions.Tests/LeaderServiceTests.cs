@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Etcd.Client.Extensions.Tests.Client;
+using Etcd.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -52,7 +53,7 @@ public sealed class LeaderServiceTests(SharedServer server)
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration["ConnectionStrings:store"] = server.Etcd.ConnectionString;
         builder.Logging.AddProvider(_log).AddFilter("Microsoft", LogLevel.None);
-        builder.Services.AddEtcdClient("store").AddSingleton(_terms).AddSingleton(_log).AddSingleton<TimeProvider, NoPauses>();
+        builder.Services.AddEtcdClient("store").AddSingleton(_terms).AddSingleton(_log).AddSingleton<TimeProvider, SkippingClock>();
         foreach (string election in elections)
             builder.Services.AddEtcdLeaderService<Work>(election, s_options);
         IHost host = builder.Build();
@@ -66,12 +67,6 @@ public sealed class LeaderServiceTests(SharedServer server)
             terms.RunAsync(leadership, cancellationToken);
 
         public void Dispose() => log.Lines.Writer.TryWrite("disposed");
-    }
-
-    private sealed class NoPauses : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, TimeSpan.Zero, period);
     }
 
     private sealed class Log : ILoggerProvider, ILogger

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Text;
 using Etcd.Hosting.Configuration;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests;
 
@@ -11,7 +12,10 @@ public sealed class RotatingFileTests : IDisposable
     private static readonly byte[] s_line = Encoding.ASCII.GetBytes(new string('x', 400_000) + "\n");
 
     private readonly TempDirectory _folder = new();
-    private readonly StepClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))
+    {
+        AutoAdvanceAmount = TimeSpan.FromDays(1),
+    };
 
     public void Dispose() => _folder.Dispose();
 
@@ -76,12 +80,4 @@ public sealed class RotatingFileTests : IDisposable
     }
 
     private IEnumerable<string> Files() => Directory.GetFiles(_folder.Path).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal);
-
-    /// <summary>A day later at each look.</summary>
-    private sealed class StepClock : TimeProvider
-    {
-        private DateTimeOffset _now = new(2025, 12, 31, 0, 0, 0, TimeSpan.Zero);
-
-        public override DateTimeOffset GetUtcNow() => _now += TimeSpan.FromDays(1);
-    }
 }

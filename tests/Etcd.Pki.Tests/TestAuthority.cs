@@ -12,6 +12,9 @@ namespace Etcd.Pki.Tests;
 /// <summary>A CA for a test, and certificates from it.</summary>
 internal sealed class TestAuthority : IDisposable
 {
+    /// <summary>Where the clocks of these tests start.</summary>
+    public static readonly DateTimeOffset Today = new(2030, 1, 2, 3, 4, 31, TimeSpan.Zero);
+
     private readonly TimeProvider _clock;
     private readonly PrivateKey _key;
 

@@ -4,6 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests;
 
@@ -14,7 +15,7 @@ public sealed class PeerPortTests : ILogSink
     [Fact]
     public void Rejections_FromManyAddresses_GetTenLinesAMinuteAndAreAllCounted()
     {
-        var clock = new MinuteTimer();
+        var clock = new ManualTimerClock();
         var audit = new PeerAudit(audit: null, clock, new Logger(this, LogLevel.Info, clock));
 
         for (int i = 0; i < 100; i++)
@@ -22,7 +23,8 @@ public sealed class PeerPortTests : ILogSink
         for (int i = 2; i < 102; i++)
             Reject(i, "cause");
         Assert.Equal(10, _lines.Count);
-        clock.End();
+        Assert.Equal(TimeSpan.FromMinutes(1), clock.Due);
+        clock.Fire();
         Reject(1, "cause 0");
 
         Assert.Equal(["10.0.0.1 97", "others 93", "10.0.0.1:9 0"], _lines[10..]);
@@ -61,17 +63,5 @@ public sealed class PeerPortTests : ILogSink
         _lines.Add($"{ValueOf("remote-addr")} {ValueOf("suppressed") ?? 0}");
 
         object? ValueOf(string name) => all.Where(field => field.Name == name).Select(static field => field.Value).FirstOrDefault();
-    }
-
-    private sealed class MinuteTimer : TimeProvider
-    {
-        public Action End { get; private set; } = static () => { };
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Assert.Equal(TimeSpan.FromMinutes(1), dueTime);
-            End = () => callback(state);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
     }
 }

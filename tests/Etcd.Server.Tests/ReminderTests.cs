@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests;
 
@@ -7,7 +8,7 @@ public sealed class ReminderTests
     [Fact]
     public void Problem_ThatLasts_IsDueOnceInAnIntervalAndWhenItChanges()
     {
-        var clock = new ManualClock();
+        var clock = new FakeTimeProvider();
         var reminder = new Reminder(clock, TimeSpan.FromSeconds(30));
 
         Assert.True(reminder.IsDue("no quorum"));

@@ -1,6 +1,7 @@
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Testing.Tests;
 
@@ -98,14 +99,14 @@ public sealed class EtcdTestServerTests
     [Fact]
     public async Task Clock_Advanced_EndsLeases()
     {
-        var clock = new Clock();
+        var clock = new FakeTimeProvider();
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Clock = clock }, Cancellation);
         using var client = new EtcdClient(etcd.ConnectionString);
         long lease = (await client.Lease.GrantAsync(TimeSpan.FromHours(1), Cancellation)).ID;
 
-        clock.Seconds = 3000;
+        clock.SetUtcNow(clock.Start.AddSeconds(3000));
         Assert.InRange((await client.Lease.TimeToLiveAsync(lease, withKeys: false, Cancellation)).TTL, 599, 601);
-        clock.Seconds = 3700;
+        clock.SetUtcNow(clock.Start.AddSeconds(3700));
 
         await Wait.UntilAsync(async () => (await client.Lease.ListAsync(Cancellation)).Leases.Count == 0);
     }
@@ -120,12 +121,5 @@ public sealed class EtcdTestServerTests
             await client.Kv.Txn().Then([.. some.Select(static key => Operation.Put(key, ""))]).CommitAsync(Cancellation);
 
         Assert.Equal(keys, await client.Kv.ReadAllAsync(KeyRange.All, Cancellation).Select(static pair => pair.Key.ToStringUtf8()).ToArrayAsync(Cancellation));
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 }

@@ -4,13 +4,14 @@ using Etcd.Foundation.Health;
 using Etcd.TestKit;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Tls.Tests;
 
 public sealed class CallerTableTests : IDisposable
 {
     private readonly TestPki _old = new("old"), _new = new("new");
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
     private readonly CallerTable _table;
 
     public CallerTableTests() => _table = new CallerTable(_clock);

@@ -4,13 +4,14 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Tls.Tests;
 
 public sealed class CertificateExpiryTests : IDisposable
 {
     private readonly TestPki _pki = new();
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
 
     [Fact]
     public void Look_NearTheEnd_WarnsOnceADay()

@@ -2,7 +2,7 @@ using System.Net;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.Tls.Explaining;
-using Etcd.Tls.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Tls.Tests;
 
@@ -15,7 +15,7 @@ public sealed class HandshakeLogTests
     [Fact]
     public void Write_SameCauseAndCaller_OncePerMinute()
     {
-        var clock = new ManualClock();
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var sink = new LogLines();
         Logger logger = sink.Log;
         var log = new HandshakeLog(logger, clock);
@@ -36,7 +36,7 @@ public sealed class HandshakeLogTests
     {
         var sink = new LogLines();
         Logger logger = sink.Log;
-        var log = new HandshakeLog(logger, new ManualClock());
+        var log = new HandshakeLog(logger, new FakeTimeProvider(DateTimeOffset.UtcNow));
         for (int i = 0; i < 10_000; i++)
             log.Write(ListenerKind.Peer, new IPEndPoint(new IPAddress([10, 0, (byte)(i >> 8), (byte)i]), 1), "", s_notTls);
         Assert.Equal(10_000, sink.All.Count);

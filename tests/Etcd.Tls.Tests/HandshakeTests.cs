@@ -132,14 +132,14 @@ public sealed class HandshakeTests : IDisposable
     [InlineData("160301020001000100")]
     public async Task StalledClient_AfterTheLimit_IsClosed(string sentHex)
     {
-        var clock = new ManualClock();
+        var clock = new ManualTimerClock();
+        clock.SetUtcNow(DateTimeOffset.UtcNow);
         TestPair server = _pki.Issue();
         await using TlsServer host = await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key }, clock: clock);
         using Socket socket = await ConnectAsync(host);
         await socket.SendAsync(Convert.FromHexString(sentHex), TestContext.Current.CancellationToken);
-        while (clock.Timers == 0)
-            await Task.Yield();
-        clock.Advance(TimeSpan.FromSeconds(10));
+        await Wait.UntilAsync(() => clock.Due == TimeSpan.FromSeconds(10));
+        clock.Fire();
         Assert.Equal(0, await ReceiveToEndAsync(socket));
         await host.Sink.ShowsAsync(static line => line.Contains("tls: handshake timeout", StringComparison.Ordinal));
     }

@@ -1,14 +1,14 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
-using Etcd.Tls.Tests.Support;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Tls.Tests;
 
 public sealed class SelfSignedRenewalTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
 
     [Theory]
     [InlineData(366, true)]
@@ -18,7 +18,7 @@ public sealed class SelfSignedRenewalTests : IDisposable
     public void Certificate_NotValidAtThePresentTime_IsReplaced(int days, bool restarts)
     {
         using TlsPolicy first = Start();
-        _clock.Advance(TimeSpan.FromDays(days));
+        _clock.AdjustTime(_clock.GetUtcNow().AddDays(days));
         using TlsPolicy? second = restarts ? Start() : null;
         X509Certificate2 shown = Shown(second ?? first);
         Assert.InRange(_clock.GetUtcNow().UtcDateTime, shown.NotBefore.ToUniversalTime(), shown.NotAfter.ToUniversalTime());
@@ -34,9 +34,9 @@ public sealed class SelfSignedRenewalTests : IDisposable
     {
         using TlsPolicy policy = Start();
         string first = Shown(policy).Thumbprint;
-        _clock.Advance(TimeSpan.FromDays(days));
+        _clock.AdjustTime(_clock.GetUtcNow().AddDays(days));
         Shown(policy);
-        _clock.Advance(TimeSpan.FromDays(-days));
+        _clock.AdjustTime(_clock.GetUtcNow().AddDays(-days));
         Assert.Equal(first, Shown(policy).Thumbprint);
     }
 

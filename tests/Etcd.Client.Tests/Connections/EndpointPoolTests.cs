@@ -2,12 +2,13 @@ using Etcd.Client.Connections;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Client.Tests.Connections;
 
 public sealed class EndpointPoolTests : IDisposable
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly EndpointPool _pool;
 
     public EndpointPoolTests() => _pool = new EndpointPool(new EtcdClientOptions { Endpoints = ["m1", "m2"] }, _clock);
@@ -20,7 +21,7 @@ public sealed class EndpointPoolTests : IDisposable
         silent.ReportError(StatusCode.DeadlineExceeded);
 
         Assert.DoesNotContain(silent, new[] { await NextAsync(), await NextAsync() });
-        _clock.Seconds += 6;
+        _clock.Advance(TimeSpan.FromSeconds(6));
         Assert.Contains(silent, new[] { await NextAsync(), await NextAsync() });
     }
 
@@ -42,11 +43,4 @@ public sealed class EndpointPoolTests : IDisposable
     public void Dispose() => _pool.Dispose();
 
     private ValueTask<Endpoint> NextAsync() => _pool.NextAsync(TestContext.Current.CancellationToken);
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long GetTimestamp() => Seconds * TimestampFrequency;
-    }
 }

@@ -10,6 +10,7 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -19,7 +20,7 @@ public sealed class BridgeTests : IDisposable
     private static readonly TimeSpan s_life = TimeSpan.FromDays(90);
 
     private readonly TempDirectory _folder = new();
-    private readonly SetClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private readonly MemberCertificates _files;
     private readonly CertificateKeeper _keeper;
 
@@ -57,7 +58,7 @@ public sealed class BridgeTests : IDisposable
             bundles.Add(_keeper.Change(stored => stored.Step(_clock)).Authority!.ClientBundle);
             Assert.All(bundles, bundle => Assert.True(Accepts(bundle)));
         }
-        _clock.Now += s_life;
+        _clock.Advance(s_life);
         _keeper.Check();
         Assert.All(bundles, bundle => Assert.True(Accepts(bundle)));
         Assert.InRange(CertificateReader.ReadAll(File.ReadAllText(_files.Server.CertificateFile)).Count, 1, 10);
@@ -78,11 +79,11 @@ public sealed class BridgeTests : IDisposable
     {
         ClusterAuthority early = Rotations.Early(_clock);
         using X509Certificate2 kept = early.Current.Client.ReadCertificate();
-        _clock.Now = kept.End().AddDays(-400);
+        _clock.AdjustTime(kept.End().AddDays(-400));
         ClusterAuthority rotated = Start(early.Rotate(_clock));
         Assert.Equal((true, null), (Accepts(early.ClientBundle), _keeper.BridgeExpiry));
 
-        _clock.Now = kept.End().AddHours(-1);
+        _clock.AdjustTime(kept.End().AddHours(-1));
         _keeper.Check();
 
         Assert.NotNull(_keeper.BridgeExpiry);
@@ -128,6 +129,6 @@ public sealed class BridgeTests : IDisposable
         IReadOnlyList<X509Certificate2> sent = CertificateReader.ReadAll(File.ReadAllText(_files.Server.CertificateFile));
         return ChainVerifier.Verify(
             sent[0].RawData, new CertificatePool(sent.Skip(1)), new CertificatePool(CertificateReader.ReadAll(bundle)),
-            ChainVerifier.ServerUsage, "10.0.0.1", _clock.Now.UtcDateTime).Refusal is null;
+            ChainVerifier.ServerUsage, "10.0.0.1", _clock.GetUtcNow().UtcDateTime).Refusal is null;
     }
 }

@@ -3,13 +3,14 @@ using Etcd.Enrollment.Authority;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
 /// <summary>A restore does not go on silently with CAs that its clients would reject, or that a thief has.</summary>
 public sealed class CaChoiceTests
 {
-    private readonly SetClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     [Theory]
     [InlineData(-1)]
@@ -17,7 +18,7 @@ public sealed class CaChoiceTests
     public void Choose_WithAWrongClock_IsRejected(int years)
     {
         var choice = new CaChoice(_clock) { Spare = ClusterAuthority.Create(_clock) };
-        _clock.Now = _clock.Now.AddYears(years);
+        _clock.AdjustTime(_clock.GetUtcNow().AddYears(years));
 
         Assert.StartsWith("set the clock", Assert.Throws<BootException>(() => choice.Choose(setup: null)).Cure, StringComparison.Ordinal);
     }

@@ -8,6 +8,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -19,7 +20,7 @@ public sealed class ClientCertificateTests : IDisposable
     private static readonly IPEndPoint s_here = new(IPAddress.Parse("10.0.0.8"), 1), s_there = new(IPAddress.Parse("10.0.0.9"), 1);
 
     private readonly TempDirectory _folder = new();
-    private readonly SetClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly ClusterAuthority _old, _new;
     private readonly VisitLog _a, _b;
@@ -58,7 +59,7 @@ public sealed class ClientCertificateTests : IDisposable
     public void Rotation_WaitsForAnOpenConnectionWithTheOldCertificate()
     {
         IDisposable connection = _a.Begin(Issue(_old), s_here);
-        _clock.Now += TimeSpan.FromSeconds(1);
+        _clock.Advance(TimeSpan.FromSeconds(1));
         _b.Begin(Issue(_new), s_here).Dispose();
         Assert.Equal(["app"], WaitsFor());
         connection.Dispose();
@@ -72,16 +73,16 @@ public sealed class ClientCertificateTests : IDisposable
         IDisposable connection = _a.Begin(Issue(_old), s_here, () => drained++);
         _a.AskToReconnect(["other"], _new.Next!.Client.Subject);
         Assert.Equal(0, drained);
-        _clock.Now += TimeSpan.FromSeconds(1);
+        _clock.Advance(TimeSpan.FromSeconds(1));
         _b.Begin(Issue(_new), s_here).Dispose();
-        _clock.Now += TimeSpan.FromSeconds(1);
+        _clock.Advance(TimeSpan.FromSeconds(1));
 
         _a.AskToReconnect(["app"], _new.Next.Client.Subject);
         _a.AskToReconnect(["app"], _new.Next.Client.Subject);
         connection.Dispose();
 
         Assert.Equal(1, drained);
-        _clock.Now += TimeSpan.FromMinutes(1);
+        _clock.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(["app"], WaitsFor());
         _b.Begin(Issue(_new), s_here).Dispose();
         Assert.Empty(WaitsFor());
@@ -93,7 +94,7 @@ public sealed class ClientCertificateTests : IDisposable
         _a.Begin(Issue(_old), s_there).Dispose();
         _a.Begin(Issue(_new), s_here).Dispose();
         Assert.Equal(["app"], WaitsFor());
-        _clock.Now += TimeSpan.FromHours(2);
+        _clock.Advance(TimeSpan.FromHours(2));
         Assert.Empty(WaitsFor());
     }
 
@@ -111,9 +112,9 @@ public sealed class ClientCertificateTests : IDisposable
     {
         _a.Begin(Issue(_old), s_there).Dispose();
         using IDisposable connection = _a.Begin(Issue(_old), s_here);
-        _clock.Now += s_life * 0.84;
+        _clock.Advance(s_life * 0.84);
         Assert.Empty(_a.Overdue(static _ => false));
-        _clock.Now += s_life * 0.02;
+        _clock.Advance(s_life * 0.02);
         Assert.Equal("10.0.0.8", Assert.Single(_a.Overdue(static _ => false)).Address);
         _a.Begin(Issue(_old), s_here).Dispose();
         Assert.Empty(_a.Overdue(static _ => false));
@@ -144,7 +145,7 @@ public sealed class ClientCertificateTests : IDisposable
         var files = new ClientFiles(_folder.Combine("client.pem"), _folder.Combine("ca.pem"));
         File.WriteAllText(files.TrustFile, _old.ClientBundle + other);
         ClusterAuthority rotated = _new.Step(_clock).Step(_clock);
-        files.Store(ResponseOf(rotated), new PublicKey(_key), _clock.Now);
+        files.Store(ResponseOf(rotated), new PublicKey(_key), _clock.GetUtcNow());
         Assert.Equal(other + rotated.ClientBundle, File.ReadAllText(files.TrustFile));
     }
 
@@ -153,8 +154,8 @@ public sealed class ClientCertificateTests : IDisposable
     {
         var files = new ClientFiles(_folder.Combine("client.pem"), _folder.Combine("ca.pem"));
         using var proxyKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        Assert.Throws<PkiException>(() => files.Store(ResponseOf(_old), new PublicKey(proxyKey), _clock.Now));
-        Assert.Throws<PkiException>(() => files.Store(ResponseOf(_old), new PublicKey(_key), _clock.Now.AddHours(-2)));
+        Assert.Throws<PkiException>(() => files.Store(ResponseOf(_old), new PublicKey(proxyKey), _clock.GetUtcNow()));
+        Assert.Throws<PkiException>(() => files.Store(ResponseOf(_old), new PublicKey(_key), _clock.GetUtcNow().AddHours(-2)));
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 

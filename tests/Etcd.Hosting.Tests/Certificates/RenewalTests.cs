@@ -11,6 +11,7 @@ using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -22,7 +23,7 @@ public sealed class RenewalTests : IDisposable
     private static readonly TimeSpan s_life = TimeSpan.FromDays(90);
 
     private readonly TempDirectory _folder = new();
-    private readonly SetClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
     private readonly MemberCertificates _files;
     private readonly CertificateKeeper _keeper;
 
@@ -43,7 +44,7 @@ public sealed class RenewalTests : IDisposable
     public void Certificates_AreRenewedBetweenHalfAndFourFifthsOfTheirLife_ForTheSameKeysAndNames()
     {
         string[] keys = [.. _files.Pairs.Select(static pair => File.ReadAllText(pair.KeyFile))];
-        DateTimeOffset start = _clock.Now;
+        DateTimeOffset start = _clock.GetUtcNow();
         CheckAt(start + s_life * 0.499);
         Assert.Equal(0, _keeper.Renewals);
 
@@ -59,7 +60,7 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void Start_LongAfterExpiry_RenewsAllBeforeTheIdIsKnown()
     {
-        _clock.Now += s_life * 5;
+        _clock.Advance(s_life * 5);
         NewKeeper().Check();
         AssertAllAreNew();
         Assert.Equal(Holder.Member("a", Id), Holder.Of(_files.Peer.ReadCertificate()!));
@@ -68,7 +69,7 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void Clock_ThatWasAhead_LeavesNoCertificateFromTheFuture()
     {
-        DateTimeOffset right = _clock.Now.AddDays(1);
+        DateTimeOffset right = _clock.GetUtcNow().AddDays(1);
         CheckAt(right.AddYears(2));
         CheckAt(right);
         AssertAllAreNew();
@@ -79,7 +80,7 @@ public sealed class RenewalTests : IDisposable
     [InlineData(40)]
     public void Clock_OutsideTheLifeOfTheCa_ReplacesNothingAndIsReported(int years)
     {
-        DateTimeOffset right = _clock.Now;
+        DateTimeOffset right = _clock.GetUtcNow();
         CheckAt(right.AddYears(years));
         Assert.Contains("timedatectl", _keeper.Failure!.Fix, StringComparison.Ordinal);
         CheckAt(right);
@@ -98,7 +99,7 @@ public sealed class RenewalTests : IDisposable
     {
         File.Delete(_files.Server.CertificateFile);
         Directory.CreateDirectory(_files.Server.CertificateFile);
-        CheckAt(_clock.Now + s_life);
+        CheckAt(_clock.GetUtcNow() + s_life);
         Assert.Contains(_files.Server.CertificateFile, _keeper.Failure!.Cause, StringComparison.Ordinal);
         Assert.DoesNotContain(" : '", _keeper.Failure.Cause, StringComparison.Ordinal);
         Assert.Equal(2, _keeper.Renewals);
@@ -115,7 +116,7 @@ public sealed class RenewalTests : IDisposable
     public void RootsKey_TakenOffTheMachine_IsNotMadeAgain()
     {
         Directory.Delete(_files.OperatorFolder!, recursive: true);
-        CheckAt(_clock.Now + s_life);
+        CheckAt(_clock.GetUtcNow() + s_life);
         Assert.Equal((null, false), (_keeper.Failure, Directory.Exists(_files.OperatorFolder)));
     }
 
@@ -132,9 +133,9 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void Cas_AYearBeforeTheirEnd_CauseAWarning()
     {
-        CheckAt(_clock.Now.AddYears(8));
+        CheckAt(_clock.GetUtcNow().AddYears(8));
         Assert.Empty(Problems());
-        CheckAt(_clock.Now.AddYears(1));
+        CheckAt(_clock.GetUtcNow().AddYears(1));
         Assert.Equal([("certificates-ca", HealthLevel.Warning, "etcdctl pki rotate")], Problems());
     }
 
@@ -148,7 +149,7 @@ public sealed class RenewalTests : IDisposable
         var health = new HealthChecks();
         var list = new IssuedList([new(IssuedList.Stolen, "1"), new("client:cut:0123456789abcdef", IssuedList.NoKey)]);
         CertificateHealth.Declare(
-            health, _keeper, () => list, static () => "timed out", () => [new OverdueClient("app", "::1", _clock.Now)],
+            health, _keeper, () => list, static () => "timed out", () => [new OverdueClient("app", "::1", _clock.GetUtcNow())],
             static () => [new ClientRole("cut", "0123456789abcdef"), new ClientRole("unlisted", "0123456789abcdef")]);
 
         HealthProblem[] problems = [.. health.Run().SelectMany(static result => result.Problems)];
@@ -243,14 +244,14 @@ public sealed class RenewalTests : IDisposable
 
     private void CheckAt(DateTimeOffset time)
     {
-        _clock.Now = time;
+        _clock.AdjustTime(time);
         _keeper.Check();
     }
 
     private void AssertAllAreNew() => Assert.All(_files.Pairs, pair =>
     {
         using X509Certificate2 certificate = pair.ReadCertificate()!;
-        Assert.Equal(_clock.Now.AddHours(-1), certificate.Start(), TimeSpan.FromSeconds(1));
-        Assert.Equal(_clock.Now + s_life, certificate.End(), TimeSpan.FromSeconds(1));
+        Assert.Equal(_clock.GetUtcNow().AddHours(-1), certificate.Start(), TimeSpan.FromSeconds(1));
+        Assert.Equal(_clock.GetUtcNow() + s_life, certificate.End(), TimeSpan.FromSeconds(1));
     });
 }

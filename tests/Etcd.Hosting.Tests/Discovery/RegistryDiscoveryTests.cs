@@ -2,6 +2,7 @@ using System.Globalization;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Discovery;
 using Etcd.Server.Boot;
+using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Discovery;
 
@@ -93,13 +94,7 @@ public sealed class RegistryDiscoveryTests
 
     private static Task<string> Join(MemoryRegistry registry, int number) => New(registry).JoinAsync((ulong)number, $"m{number}=http://h:{number}", Cancellation);
 
-    private static RegistryDiscovery New(MemoryRegistry registry) => new(registry, new Hurried(), Logger.None);
-
-    /// <summary>Pauses end at once.</summary>
-    private sealed class Hurried : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => System.CreateTimer(callback, state, TimeSpan.Zero, period);
-    }
+    private static RegistryDiscovery New(MemoryRegistry registry) => new(registry, new SkippingClock(), Logger.None);
 
     private sealed class MemoryRegistry : IRegistry
     {

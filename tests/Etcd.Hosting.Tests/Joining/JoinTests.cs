@@ -13,6 +13,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
 using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Joining;
 
@@ -60,8 +61,8 @@ public sealed class JoinTests
         await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "http://127.0.0.1:1"), "is not an https URL");
         string taken = $"https://127.0.0.1:{cluster.PortsOf("a").Peer}";
         await RejectedAsync(AskAsync(token, request => request.PeerUrls[0] = taken), "is the peer URL of the member a");
-        await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromHours(2))), "ahead of the member's");
-        await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromDays(-4000))), "behind the member's");
+        await RejectedAsync(AskAsync(token, clock: new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2))), "ahead of the member's");
+        await RejectedAsync(AskAsync(token, clock: new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(-4000))), "behind the member's");
 
         Assert.Single(await cluster.MembersAsync());
         Assert.Empty(Directory.GetFileSystemEntries(cluster.PathOf("b")));
@@ -341,10 +342,5 @@ public sealed class JoinTests
             _process.WaitForExit();
             _process.Dispose();
         }
-    }
-
-    private sealed class ShiftedClock(TimeSpan ahead) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + ahead;
     }
 }

@@ -10,6 +10,7 @@ using Etcd.Http.Tests.Http2.Support;
 using Etcd.Http.Tests.Support;
 using Etcd.TestKit.Fakes;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Http.Tests.Http2;
 
@@ -194,7 +195,7 @@ public sealed class FloodTests
     [Fact]
     public async Task Settings_ThatResizeManyStreamsOverAndOver_EndTheConnection()
     {
-        await using TestConnection client = await TestConnection.OpenAsync(static _ => Task.CompletedTask, clock: new StoppedClock());
+        await using TestConnection client = await TestConnection.OpenAsync(static _ => Task.CompletedTask, clock: new FakeTimeProvider());
         await client.SendAsync(Join(2000, static id => TestConnection.Frame(FrameType.Headers, Whole, id, TestConnection.Get)));
         await client.SendAsync(Join(400, Resize));
         await client.PingAsync();
@@ -222,9 +223,4 @@ public sealed class FloodTests
                 return Task.CompletedTask;
             },
             new HttpLimits { Memory = _accountant }, settings, unreadBytes);
-
-    private sealed class StoppedClock : TimeProvider
-    {
-        public override long GetTimestamp() => 1;
-    }
 }

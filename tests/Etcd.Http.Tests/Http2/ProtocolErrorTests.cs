@@ -125,16 +125,26 @@ public sealed class ProtocolErrorTests
     [Fact]
     public async Task Client_DoesNotAnswerWhenAsked_IsGone()
     {
-        var clock = new SteppedClock();
+        var clock = new ManualTimerClock();
         var limits = new HttpLimits { KeepAliveInterval = TimeSpan.FromSeconds(1), KeepAliveTimeout = TimeSpan.FromDays(1) };
         await using TestConnection client = await TestConnection.OpenAsync(WaitAsync, limits, clock: clock);
         for (int i = 0; i < 3; i++)
         {
-            Frame ping = await clock.StepUntilAsync(client.ReceiveAsync(FrameType.Ping), limits.KeepAliveInterval);
+            Frame ping = await StepUntilAsync(client.ReceiveAsync(FrameType.Ping), limits.KeepAliveInterval);
             await client.SendAsync(FrameType.Ping, FrameFlags.Ack, 0, ping.Payload);
         }
-        while (await clock.StepUntilAsync(client.ReceiveAsync(), limits.KeepAliveTimeout) is { } frame)
+        while (await StepUntilAsync(client.ReceiveAsync(), limits.KeepAliveTimeout) is { } frame)
             Assert.Equal(FrameType.Ping, frame.Type);
+
+        async Task<T> StepUntilAsync<T>(Task<T> task, TimeSpan step)
+        {
+            while (await Task.WhenAny(task, Task.Delay(1)) != task)
+            {
+                clock.Advance(step);
+                clock.Fire();
+            }
+            return await task;
+        }
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Etcd.Peer.Connections;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -6,7 +7,7 @@ public sealed class RetryPaceTests
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
 
-    private readonly ManualClock _clock = new();
+    private readonly ManualTimerClock _clock = new();
 
     [Theory]
     [InlineData(0.5, 0)]
@@ -18,10 +19,10 @@ public sealed class RetryPaceTests
         var pace = new RetryPace(s_interval, _clock);
         Assert.True(pace.MayPost());
         pace.Failed(_clock.GetTimestamp());
-        _clock.Now += TimeSpan.FromSeconds(silentSeconds);
+        _clock.Advance(TimeSpan.FromSeconds(silentSeconds));
         Assert.True(pace.MayPost());
         Assert.Equal(pauseMilliseconds == 0, pace.MayPost());
-        _clock.Now += TimeSpan.FromMilliseconds(pauseMilliseconds * 1.2);
+        _clock.Advance(TimeSpan.FromMilliseconds(pauseMilliseconds * 1.2));
         Assert.True(pace.MayPost());
         pace.Failed(_clock.GetTimestamp());
         pace.Heard();
@@ -34,26 +35,13 @@ public sealed class RetryPaceTests
     {
         var pace = new RetryPace(s_interval, _clock);
         pace.Failed(_clock.GetTimestamp());
-        _clock.Now += TimeSpan.FromHours(1);
+        _clock.Advance(TimeSpan.FromHours(1));
         long began = _clock.GetTimestamp();
-        _clock.Now += s_interval;
+        _clock.Advance(s_interval);
         Task pause = pace.WaitAsync(began, CancellationToken.None); // The clock stands still, so it would last for ever.
         Assert.False(pause.IsCompleted);
         pace.Heard();
         await pause;
         await pace.WaitAsync(began, CancellationToken.None);
-    }
-
-    /// <summary>Its timers never fire.</summary>
-    private sealed class ManualClock : TimeProvider
-    {
-        public TimeSpan Now { get; set; } = TimeSpan.FromDays(1);
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            TimeProvider.System.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 }

@@ -8,6 +8,7 @@ using Etcd.Pki.Checking;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Checking;
 
@@ -15,7 +16,7 @@ namespace Etcd.Pki.Tests.Checking;
 public sealed class EndpointClockTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
     private readonly TestAuthority _ca;
 
     public EndpointClockTests()
@@ -36,7 +37,7 @@ public sealed class EndpointClockTests : IDisposable
     [InlineData(60, null)]
     public async Task Check_MembersClockDiffers_WarnsFromTwoMinutesOn(int seconds, string? warning)
     {
-        IReadOnlyList<Finding> findings = await CheckAsync(["127.0.0.1"], ["server auth"], _clock.Now.AddSeconds(seconds));
+        IReadOnlyList<Finding> findings = await CheckAsync(["127.0.0.1"], ["server auth"], _clock.GetUtcNow().AddSeconds(seconds));
         Finding? found = findings.FirstOrDefault(static finding => finding.Level == FindingLevel.Warning);
         Assert.DoesNotContain(findings, static finding => finding.Level == FindingLevel.Error);
         if (warning is null)
@@ -48,8 +49,8 @@ public sealed class EndpointClockTests : IDisposable
     [Fact]
     public async Task Check_AuthorityExpired_IsToldApartFromAnUnknownOne()
     {
-        _clock.Now += TimeSpan.FromHours(43790); // The leaf, issued now, outlives its CA.
-        Task<IReadOnlyList<Finding>> check = CheckAsync(["127.0.0.1"], ["server auth"], _clock.Now, beforeCheck: () => _clock.Now += TimeSpan.FromDays(1));
+        _clock.Advance(TimeSpan.FromHours(43790)); // The leaf, issued now, outlives its CA.
+        Task<IReadOnlyList<Finding>> check = CheckAsync(["127.0.0.1"], ["server auth"], _clock.GetUtcNow(), beforeCheck: () => _clock.Advance(TimeSpan.FromDays(1)));
         Assert.Contains(await check, static finding => finding.Level == FindingLevel.Error && finding.Text.Contains("from a CA that is itself expired", StringComparison.Ordinal));
     }
 

@@ -6,6 +6,7 @@ using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Checking;
 
@@ -13,7 +14,7 @@ namespace Etcd.Pki.Tests.Checking;
 public sealed class PkiCheckTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
     private readonly TestAuthority _ca;
 
     public PkiCheckTests()
@@ -91,16 +92,16 @@ public sealed class PkiCheckTests : IDisposable
     public async Task Check_Expired_SaysWhenAndHowLongAgo()
     {
         Issue("client", [], "client auth");
-        _clock.Now += TimeSpan.FromDays(365 + 10);
+        _clock.Advance(TimeSpan.FromDays(365 + 10));
         AssertError(await CheckAsync(), "client.pem", "expired on 2031-01-02", "cfssl sign");
     }
 
     [Fact]
     public async Task Check_LifeOutsideTheCas_BlamesTheDatesOnly()
     {
-        _clock.Now -= TimeSpan.FromDays(400); // Over before the CA began.
+        _clock.AdjustTime(_clock.GetUtcNow() - TimeSpan.FromDays(400)); // Over before the CA began.
         Issue("client", [], "client auth");
-        _clock.Now += TimeSpan.FromDays(400);
+        _clock.Advance(TimeSpan.FromDays(400));
         IReadOnlyList<Finding> findings = await CheckAsync();
         AssertError(findings, "client.pem", "expired on", "cfssl sign");
         Assert.Single(findings, static finding => finding.Level == FindingLevel.Error);
@@ -129,7 +130,7 @@ public sealed class PkiCheckTests : IDisposable
     public async Task Check_NotYetValid_SuspectsTheClock()
     {
         Issue("client", [], "client auth");
-        _clock.Now -= TimeSpan.FromDays(2);
+        _clock.AdjustTime(_clock.GetUtcNow() - TimeSpan.FromDays(2));
         IReadOnlyList<Finding> findings = await CheckAsync();
         AssertError(findings, "client.pem", "is not valid before 2030-01-02", "timedatectl");
     }
@@ -138,7 +139,7 @@ public sealed class PkiCheckTests : IDisposable
     public async Task Check_ExpiresSoon_Warns()
     {
         Issue("client", [], "client auth");
-        _clock.Now += TimeSpan.FromDays(350);
+        _clock.Advance(TimeSpan.FromDays(350));
         Assert.Contains(await CheckAsync(), static finding => finding is { Level: FindingLevel.Warning } && finding.Text.Contains("expires on", StringComparison.Ordinal));
     }
 

@@ -7,6 +7,7 @@ using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Cluster;
 
@@ -15,14 +16,14 @@ public sealed class CaRotationTests : IDisposable
     private static readonly TimeSpan s_life = TimeSpan.FromDays(3650);
 
     private readonly TempDirectory _folder = new();
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
     private readonly ClusterPlan _plan;
 
     public CaRotationTests()
     {
         _plan = new ClusterPlan { Members = ClusterMember.ParseList("a=10.0.0.1,b=10.0.0.2/b.example"), Directory = _folder.Path };
         new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan);
-        _clock.Now += TimeSpan.FromDays(1); // The new authority has a name of its own.
+        _clock.Advance(TimeSpan.FromDays(1)); // The new authority has a name of its own.
     }
 
     public void Dispose() => _folder.Dispose();

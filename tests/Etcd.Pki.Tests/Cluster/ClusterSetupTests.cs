@@ -7,13 +7,14 @@ using Etcd.Pki.Names;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Cluster;
 
 public sealed class ClusterSetupTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
 
     public void Dispose() => _folder.Dispose();
 
@@ -69,9 +70,9 @@ public sealed class ClusterSetupTests : IDisposable
         ClusterPlan plan = Plan("a=10.0.0.1") with { CertificateLife = TimeSpan.FromDays(100) };
         Apply(plan);
         Dictionary<string, string> before = Contents();
-        _clock.Now += TimeSpan.FromDays(69);
+        _clock.Advance(TimeSpan.FromDays(69));
         Assert.DoesNotContain(Apply(plan), static action => action.Outcome != SetupOutcome.Kept);
-        _clock.Now += TimeSpan.FromDays(2);
+        _clock.Advance(TimeSpan.FromDays(2));
         IReadOnlyList<SetupAction> actions = Apply(plan);
         Assert.Equal(3, actions.Count(static action => action.Outcome == SetupOutcome.Renewed));
         Assert.All(actions.Where(static action => action.Outcome == SetupOutcome.Renewed), static action => Assert.StartsWith("expires on ", action.Reason, StringComparison.Ordinal));

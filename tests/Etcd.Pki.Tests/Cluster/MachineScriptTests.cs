@@ -1,6 +1,7 @@
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Cluster;
 
@@ -53,7 +54,7 @@ public sealed class MachineScriptTests : IDisposable
     private ToolResult Run(string installDirectory, int revision = 0, string flag = "")
     {
         var plan = new ClusterPlan { Members = ClusterMember.ParseList("a=10.0.0.1"), Directory = _root.Combine("out") };
-        new ClusterSetup(new FixedClock(), PkiLog.Silent).Apply(plan with { InstallDirectory = installDirectory });
+        new ClusterSetup(new FakeTimeProvider(TestAuthority.Today), PkiLog.Silent).Apply(plan with { InstallDirectory = installDirectory });
         Directory.CreateDirectory(_root.Path + installDirectory);
         string fakes = $$"""
             systemctl() { echo systemctl "$@"; }

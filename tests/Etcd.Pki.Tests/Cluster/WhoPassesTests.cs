@@ -4,6 +4,7 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Cluster;
 
@@ -13,7 +14,7 @@ public sealed class WhoPassesTests : IDisposable
     private const string Two = "a=10.0.0.1,b=10.0.0.2", Three = Two + ",c=10.0.0.3";
 
     private readonly TempDirectory _temp = new();
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
 
     private string Root => _temp.Combine("pki-one-ca");
 
@@ -46,7 +47,7 @@ public sealed class WhoPassesTests : IDisposable
     {
         Apply(Plan(Two));
         Apply(Plan(Two) with { ClientName = "app", CertificateLife = TimeSpan.FromDays(31) });
-        _clock.Now += TimeSpan.FromDays(2);
+        _clock.Advance(TimeSpan.FromDays(2));
         Assert.Contains(Apply(Plan(Two)), action => action.Path == P("clients/app/client.pem") && action.Outcome == SetupOutcome.Renewed);
         Rotate(peersOnly: false);
         Assert.True(Trusts("a/ssl/ca.pem", "clients/app/client.pem") && Trusts("clients/app/ca.pem", "a/ssl/server.pem"));
@@ -135,7 +136,7 @@ public sealed class WhoPassesTests : IDisposable
     private void Rotate(bool peersOnly)
     {
         TimeSpan life = TimeSpan.FromDays(3650);
-        _clock.Now += TimeSpan.FromMinutes(1);
+        _clock.Advance(TimeSpan.FromMinutes(1));
         var rotation = new CaRotation(Root, _clock, PkiLog.Silent);
         _ = peersOnly ? rotation.TrustNewPeerAuthority(KeySpec.Default, life) : rotation.TrustBoth(KeySpec.Default, life);
         rotation.Reissue(life);

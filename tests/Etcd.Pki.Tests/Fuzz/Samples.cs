@@ -6,6 +6,7 @@ using Etcd.Pki.Pem;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Revocation;
 using Etcd.Pki.Text;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Fuzz;
 
@@ -20,13 +21,13 @@ internal static class Samples
         Key = key.ToPem();
         Legacy = LegacyPemCipher.Encrypt("EC PRIVATE KEY", PemBlock.ReadAll(Key)[0].Bytes, "secret");
         key.Dispose();
-        using var ca = new TestAuthority(new FixedClock());
+        using var ca = new TestAuthority(new FakeTimeProvider(TestAuthority.Today));
         string leaf;
         (leaf, _) = ca.Issue("leaf", ["a.example", "::1"], "signing", "server auth");
         Certificate = leaf;
         using X509Certificate2 certificate = CertificateReader.ReadOne(leaf);
-        using var signer = new OcspSigner(ca.Load(), ca.Load(), PrivateKeyReader.Read(ca.KeyPem), TimeSpan.FromHours(1), new FixedClock());
-        OcspResponse = signer.Sign(certificate, new OcspStatement(OcspStatus.Revoked, 1, new FixedClock().Now));
+        using var signer = new OcspSigner(ca.Load(), ca.Load(), PrivateKeyReader.Read(ca.KeyPem), TimeSpan.FromHours(1), new FakeTimeProvider(TestAuthority.Today));
+        OcspResponse = signer.Sign(certificate, new OcspStatement(OcspStatus.Revoked, 1, TestAuthority.Today));
         OcspRequest = MakeRequest();
     }
 

@@ -11,6 +11,7 @@ using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Pki.Tests.Signing;
 
@@ -19,7 +20,7 @@ public sealed class LocalSignerTests : IDisposable
 {
     private static readonly SigningProfile s_profile = SigningProfile.BuiltIn with { Expiry = GoDuration.FromHours(10) };
 
-    private readonly FixedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(TestAuthority.Today);
     private readonly TestAuthority _ca;
 
     public LocalSignerTests() => _ca = new TestAuthority(_clock);
@@ -32,7 +33,7 @@ public sealed class LocalSignerTests : IDisposable
     [InlineData(31, 5)]
     public void Sign_Now_NotBeforeIsNearestMinuteMinusFive(int second, int minute)
     {
-        _clock.Now = new DateTimeOffset(2030, 1, 2, 3, 4 + 5, second, TimeSpan.Zero);
+        _clock.AdjustTime(new DateTimeOffset(2030, 1, 2, 3, 4 + 5, second, TimeSpan.Zero));
         using X509Certificate2 certificate = Sign(s_profile, Csr());
         Assert.Equal(new DateTime(2030, 1, 2, 3, minute, 0, DateTimeKind.Utc), certificate.NotBefore.ToUniversalTime());
         Assert.Equal(TimeSpan.FromHours(10), certificate.NotAfter - certificate.NotBefore);
@@ -50,7 +51,7 @@ public sealed class LocalSignerTests : IDisposable
     [Fact]
     public void Sign_RequestedDates_ReplaceTheProfiles()
     {
-        DateTimeOffset start = _clock.Now.AddDays(1);
+        DateTimeOffset start = _clock.GetUtcNow().AddDays(1);
         using X509Certificate2 certificate = Sign(s_profile, Csr() with { NotBefore = start, NotAfter = start.AddDays(2) });
         Assert.Equal(start.UtcDateTime, certificate.NotBefore.ToUniversalTime());
         Assert.Equal(start.AddDays(2).UtcDateTime, certificate.NotAfter.ToUniversalTime());
@@ -152,7 +153,7 @@ public sealed class LocalSignerTests : IDisposable
     {
         using var ca = new TestAuthority(_clock, "again", new CaOptions(1, false, "100h", ""));
         using X509Certificate2 old = ca.Load();
-        _clock.Now += TimeSpan.FromHours(99);
+        _clock.Advance(TimeSpan.FromHours(99));
         using PrivateKey key = PrivateKeyReader.Read(ca.KeyPem);
         using X509Certificate2 renewed = CertificateReader.ReadOne(new CertificateAuthority(_clock, PkiLog.Silent).Renew(old, key));
         Assert.Equal(old.SubjectName.RawData, renewed.SubjectName.RawData);

@@ -1,12 +1,13 @@
 using System.Text;
 using Etcd.Foundation.Metrics;
 using Etcd.Proxy.Calls;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Proxy.Tests.Calls;
 
 public sealed class RangeCacheTests
 {
-    private readonly StoppedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly RangeCache _cache;
 
     public RangeCacheTests() => _cache = new RangeCache(new MetricRegistry(), _clock);
@@ -75,15 +76,4 @@ public sealed class RangeCacheTests
     private string? Get(string id) => _cache.TryGet(id, out ReadOnlyMemory<byte> answer) ? Encoding.UTF8.GetString(answer.Span) : null;
 
     private static KeyInterval Range(string key, string end) => new(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(end));
-
-    private sealed class StoppedClock : TimeProvider
-    {
-        private long _ticks = 1;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _ticks;
-
-        public void Advance(TimeSpan time) => _ticks += time.Ticks;
-    }
 }

@@ -1,4 +1,5 @@
 using Etcd.Server.Lifecycle;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Boot;
 
@@ -6,7 +7,7 @@ public sealed class RestartPolicyTests
 {
     private static readonly RunOutcome s_damaged = new(RunEnd.Damaged, Cause: null), s_lost = new(RunEnd.LostLog, Cause: null);
 
-    private readonly SetClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly RestartPolicy _policy;
 
     public RestartPolicyTests() => _policy = new RestartPolicy(_clock);
@@ -18,7 +19,7 @@ public sealed class RestartPolicyTests
     {
         int repairs = 0;
         for (; repairs < 20 && _policy.Decide(s_damaged, canRejoin: false) == NextRun.Repair; repairs++)
-            _clock.Seconds += 60 * minutesApart;
+            _clock.Advance(TimeSpan.FromSeconds(60 * minutesApart));
         Assert.Equal(expected, repairs);
     }
 
@@ -33,13 +34,4 @@ public sealed class RestartPolicyTests
     [Fact]
     public void Damage_AfterARejoin_KeepsTheNewId() => Assert.Equal(
         (NextRun.Rejoin, NextRun.Repair), (_policy.Decide(s_lost, canRejoin: true), _policy.Decide(s_damaged, canRejoin: false)));
-
-    private sealed class SetClock : TimeProvider
-    {
-        public long Seconds { get; set; }
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
-    }
 }

@@ -7,6 +7,7 @@ using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Capabilities;
 
@@ -18,7 +19,7 @@ public sealed class ClusterCapabilitiesTests : IDisposable
     private readonly BatchingBackend _backend = BatchingBackend.Open(new CrashDisk(1), "/db", new BackendOptions(), TimeProvider.System);
     private readonly ScriptedPeer _peer = new() { Version = "3.7.1", Features = ["v2", "new"] };
     private readonly SentMessages _network = new();
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly LogLines _lines = new();
     private readonly Cluster _cluster;
     private readonly ClusterCapabilities _capabilities;

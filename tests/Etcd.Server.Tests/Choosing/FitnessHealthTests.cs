@@ -3,6 +3,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Server.Choosing;
 using Etcd.Server.Loop;
 using Etcd.Server.Workers;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Choosing;
 
@@ -29,7 +30,7 @@ public sealed class FitnessHealthTests
     [InlineData(2000, false)]
     public void Pauses_AboutOnceASecond_AreReportedAtEveryMoment(int periodMilliseconds, bool isReported)
     {
-        (var options, var clock, var checks) = (new MemberOptions(), new ManualClock(), new HealthChecks());
+        (var options, var clock, var checks) = (new MemberOptions(), new FakeTimeProvider(), new HealthChecks());
         var vitals = new Vitals(options, new StallWatch(options, clock, Logger.None), static () => TimeSpan.Zero, clock);
         new FitnessHealth(cluster: null!, new RaftView(clock), vitals, options, clock).Declare(checks);
 

@@ -5,12 +5,13 @@ using Etcd.Raft;
 using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Server.Workers;
+using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Leading;
 
 public sealed class LeaderJobsTests : IDisposable, IExecutor
 {
-    private readonly HandTimer _clock = new();
+    private readonly ManualTimerClock _clock = new();
     private readonly RaftView _view = new(TimeProvider.System);
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<LeaderTerm> _steps = [], _eagerSteps = [];

@@ -4,6 +4,7 @@ using Etcd.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Reads;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Reads;
 
@@ -21,7 +22,7 @@ public sealed class ReadBarrierTests
     [Fact]
     public void Readers_WhileResponsesAreSlow_GetFurtherQuestionsUpToALimit()
     {
-        var clock = new ManualClock();
+        var clock = new FakeTimeProvider();
         ulong lastId = 0;
         var barrier = new ReadBarrier(() => ++lastId, _raft, ThreadExecutor.Instance, clock);
 
@@ -42,7 +43,7 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task Wait_SeveralReaders_ShareOneQuestion()
     {
-        Task first = Wait(), second = Wait();
+        Task first = StartRead(), second = StartRead();
         Assert.Equal(1, _raft.Events.Count);
         byte[] context = _barrier.TakeBatch()!;
         Assert.Null(_barrier.TakeBatch());
@@ -79,7 +80,7 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task Wait_IndexAheadOfApply_WaitsUntilApplied()
     {
-        Task reader = Wait();
+        Task reader = StartRead();
         _barrier.IndexKnown(new ReadState(10, _barrier.TakeBatch()!));
         _barrier.AppliedUpTo(9);
         Assert.False(reader.IsCompleted);
@@ -91,9 +92,9 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task Wait_AfterTheBatchWasTaken_JoinsTheNextOne()
     {
-        Task early = Wait();
+        Task early = StartRead();
         byte[] context = _barrier.TakeBatch()!;
-        Task late = Wait();
+        Task late = StartRead();
         Assert.Equal(2, _raft.Events.Count);
         _barrier.IndexKnown(new ReadState(0, context));
         await early.WaitAsync(Wait.Limit);
@@ -105,9 +106,9 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task TakeUnanswered_GivesNewContexts_AndAResponseToEitherServes()
     {
-        Task one = Wait();
+        Task one = StartRead();
         byte[] first = _barrier.TakeBatch()!;
-        Task other = Wait();
+        Task other = StartRead();
         byte[] second = _barrier.TakeBatch()!;
         IReadOnlyList<byte[]> again = _barrier.TakeUnanswered();
         Assert.Equal(4, again.Append(first).Append(second).Select(Convert.ToHexString).Distinct().Count());
@@ -123,7 +124,7 @@ public sealed class ReadBarrierTests
     public async Task Cancel_OneReader_LeavesTheOthersWaiting()
     {
         using var leave = new CancellationTokenSource();
-        Task leaver = _barrier.WaitAsync(leave.Token).AsTask(), stayer = Wait();
+        Task leaver = _barrier.WaitAsync(leave.Token).AsTask(), stayer = StartRead();
         await leave.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaver);
         Assert.False(stayer.IsCompleted);
@@ -132,11 +133,11 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task Fail_ReadersInEveryState_AllEnd()
     {
-        Task applying = Wait();
+        Task applying = StartRead();
         _barrier.IndexKnown(new ReadState(5, _barrier.TakeBatch()!));
-        Task asked = Wait();
+        Task asked = StartRead();
         _ = _barrier.TakeBatch();
-        Task gathering = Wait();
+        Task gathering = StartRead();
         _barrier.Fail(EtcdError.Stopped);
         foreach (Task reader in new[] { applying, asked, gathering })
             Assert.Equal(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => reader)).Error);
@@ -145,13 +146,13 @@ public sealed class ReadBarrierTests
     [Fact]
     public async Task RefuseOlderThan_ReadersInEveryState_EndsThoseAndLeavesTheNext()
     {
-        Task applying = Wait();
+        Task applying = StartRead();
         _barrier.IndexKnown(new ReadState(5, _barrier.TakeBatch()!));
-        Task asked = Wait();
+        Task asked = StartRead();
         byte[] question = _barrier.TakeBatch()!;
-        Task gathering = Wait();
+        Task gathering = StartRead();
         _barrier.RefuseOlderThan(TimeSpan.FromTicks(-1), EtcdError.Timeout);
-        Task next = Wait();
+        Task next = StartRead();
         foreach (Task reader in new[] { applying, asked, gathering })
             Assert.Equal(EtcdError.Timeout, (await Assert.ThrowsAsync<EtcdException>(() => reader)).Error);
         _barrier.IndexKnown(new ReadState(5, question));
@@ -180,5 +181,5 @@ public sealed class ReadBarrierTests
         read();
     }
 
-    private Task Wait() => _barrier.WaitAsync(CancellationToken.None).AsTask();
+    private Task StartRead() => _barrier.WaitAsync(CancellationToken.None).AsTask();
 }

@@ -5,6 +5,7 @@ using Etcd.Server.Snapshots;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 using Etcd.Wal.Snapshots;
+using Microsoft.Extensions.Time.Testing;
 using ZstdSharp;
 
 namespace Etcd.Server.Tests.Snapshots;
@@ -18,7 +19,7 @@ public sealed class SnapshotReceiverTests : IDisposable
     private static readonly byte[] s_database = Encoding.ASCII.GetBytes("the bytes of a database");
 
     private readonly CrashDisk _disk = new(1);
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly LogLines _lines = new();
     private readonly MemberOptions _options = new() { DataDirectory = "/data" };
     private readonly SnapshotDirectory _directory;

@@ -5,6 +5,7 @@ using System.Text;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Tokens;
 using Etcd.Store.Auth;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
 
@@ -14,7 +15,7 @@ public sealed class JwtTokensTests
 
     private static readonly ConcurrentDictionary<string, Lazy<(byte[] PublicPem, byte[] PrivatePem)>> s_keys = new();
 
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
 
     public static TheoryData<string> Methods => [.. JwtKey.MethodNames.Split(", ")];
 

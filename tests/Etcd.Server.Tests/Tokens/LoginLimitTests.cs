@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Tokens;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
 
@@ -11,7 +12,7 @@ public sealed class LoginLimitTests
     [Fact]
     public async Task Token_WithAnInventedIndex_IsRejectedAfterAWait()
     {
-        var clock = new ManualClock();
+        var clock = new FakeTimeProvider();
         var tokens = new SimpleTokens(clock, TimeSpan.FromMinutes(5));
         var logins = new AppliedLogins(static () => 1, AppliedIndex: static () => 7, static _ => default, TimeSpan.FromSeconds(5));
         var directory = new TokenDirectory(tokens, logins, clock);

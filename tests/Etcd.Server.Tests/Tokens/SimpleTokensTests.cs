@@ -1,4 +1,5 @@
 using Etcd.Server.Tokens;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
 
@@ -6,7 +7,7 @@ public sealed class SimpleTokensTests
 {
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(300);
 
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly SimpleTokens _tokens;
 
     public SimpleTokensTests()

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Tokens;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
 
@@ -8,7 +9,7 @@ public sealed class TokenDirectoryTests
 {
     private const string Prefix = "abcdefghijklmnop";
 
-    private readonly SimpleTokens _tokens = new(new ManualClock(), TimeSpan.FromMinutes(5));
+    private readonly SimpleTokens _tokens = new(new FakeTimeProvider(), TimeSpan.FromMinutes(5));
 
     [Fact]
     public async Task Token_InGosSpelling_WaitsForItsLogin() =>

@@ -1,9 +1,9 @@
-using System.Text;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
 using Etcd.Server.Tokens;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
 
@@ -108,7 +108,7 @@ public sealed class TokenProviderTests : IDisposable
     }
 
     private TokenProvider Open(string specification) => TokenProvider.Open(
-        specification.Replace("$", _folder.Path, StringComparison.Ordinal), TimeSpan.FromSeconds(300), new ManualClock(), new Logger(_log, LogLevel.Debug, TimeProvider.System));
+        specification.Replace("$", _folder.Path, StringComparison.Ordinal), TimeSpan.FromSeconds(300), new FakeTimeProvider(), new Logger(_log, LogLevel.Debug, TimeProvider.System));
 
     private void Write(string name, byte[] content)
     {

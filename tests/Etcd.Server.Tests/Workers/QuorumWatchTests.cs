@@ -8,6 +8,7 @@ using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Workers;
 
@@ -16,7 +17,7 @@ public sealed class QuorumWatchTests : IDisposable
     private static readonly MemberOptions s_options = new() { Name = "m1", DataDirectory = "d", PeerUrls = [], ClientUrls = [], InitialCluster = "" };
 
     private readonly BatchingBackend _backend = BatchingBackend.Open(new CrashDisk(1), "/db", new BackendOptions(), TimeProvider.System);
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddDays(1));
     private readonly LogLines _lines = new();
     private readonly Cluster _cluster;
     private readonly RaftView _view;

@@ -1,12 +1,13 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Workers;
 using Etcd.TestKit;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Workers;
 
 public sealed class StallWatchTests
 {
-    private readonly ManualClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly LogLines _lines = new();
     private readonly StallWatch _watch;
 
@@ -35,6 +36,7 @@ public sealed class StallWatchTests
         Task check = _watch.WaitForProgressAsync(CancellationToken.None).AsTask();
         Assert.False(check.IsCompleted);
         _watch.LogBegins(); // The next one.
+        _clock.Advance(TimeSpan.FromMilliseconds(50));
         await check.WaitAsync(TimeSpan.FromSeconds(30), CancellationToken.None);
     }
 }

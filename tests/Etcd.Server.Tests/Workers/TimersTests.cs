@@ -10,7 +10,7 @@ public sealed class TimersTests
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
-    private readonly HandTimer _clock = new();
+    private readonly ManualTimerClock _clock = new();
     private readonly LogLines _lines = new();
     private readonly MemberEnd _end = new(Logger.None);
     private readonly HealthChecks _health = new();

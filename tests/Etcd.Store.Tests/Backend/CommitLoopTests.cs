@@ -9,12 +9,11 @@ public sealed class CommitLoopTests : IDisposable
 {
     private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(100), s_quiet = TimeSpan.FromSeconds(5);
 
-    private readonly ManualTimer _timer = new();
+    private readonly ManualTimerClock _timer = new();
     private readonly ManualLoop _loop = new();
 
     public void Dispose()
     {
-        _timer.Dispose();
         _loop.Dispose();
     }
 
@@ -116,35 +115,5 @@ public sealed class CommitLoopTests : IDisposable
         _timer.Fire(); // The first interval covers what a start has written.
         _loop.RunIfWoken();
         return backend;
-    }
-
-    private sealed class ManualTimer : TimeProvider, ITimer
-    {
-        private Action? _callback;
-        private TimeSpan _period;
-
-        public TimeSpan Due { get; private set; }
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            (_callback, Due, _period) = (() => callback(state), dueTime, period);
-            return this;
-        }
-
-        public bool Change(TimeSpan dueTime, TimeSpan period)
-        {
-            (Due, _period) = (dueTime, period);
-            return true;
-        }
-
-        public void Fire()
-        {
-            Due = _period;
-            _callback?.Invoke();
-        }
-
-        public void Dispose() => _callback = null;
-
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }

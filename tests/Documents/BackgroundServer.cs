@@ -1,19 +1,17 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Text;
+using Etcd.TestKit.Processes;
 
 namespace Documents;
 
 /// <summary>A server that a transcript starts, with this test in systemd's place: it listens on the service's <c>NOTIFY_SOCKET</c>.</summary>
-internal sealed partial class BackgroundServer : IDisposable
+internal sealed class BackgroundServer : IDisposable
 {
-    private const int Terminate = 15;
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
-    private readonly StringBuilder _log = new();
     private readonly Socket _notifications = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-    private readonly Process _process;
+    private readonly ServerProcess _process;
     private readonly List<string> _states = [];
 
     /// <param name="start">How to start it; its outputs are taken.</param>
@@ -23,22 +21,10 @@ internal sealed partial class BackgroundServer : IDisposable
         _notifications.Bind(new UnixDomainSocketEndPoint(socketPath));
         _notifications.ReceiveTimeout = 100;
         start.Environment["NOTIFY_SOCKET"] = socketPath;
-        (start.RedirectStandardOutput, start.RedirectStandardError, start.UseShellExecute) = (true, true, false);
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => Append(line.Data);
-        _process.ErrorDataReceived += (_, line) => Append(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new ServerProcess(start);
     }
 
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-                return _log.ToString();
-        }
-    }
+    public string Log => _process.Log;
 
     /// <summary>Waits until the server says that it serves.</summary>
     /// <returns>Null, or what happened instead.</returns>
@@ -50,18 +36,13 @@ internal sealed partial class BackgroundServer : IDisposable
     {
         if (_process.HasExited)
             return $"ended by itself with {_process.ExitCode}";
-        _ = Signal(_process.Id, Terminate);
+        _process.BeginStop();
         string? silent = WaitFor("STOPPING=1");
         return _process.WaitForExit(s_limit) ? silent : "does not stop";
     }
 
     public void Dispose()
     {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-            _process.WaitForExit();
-        }
         _process.Dispose();
         _notifications.Dispose();
     }
@@ -95,13 +76,4 @@ internal sealed partial class BackgroundServer : IDisposable
             // Nothing new.
         }
     }
-
-    private void Append(string? line)
-    {
-        lock (_log)
-            _log.Append(line).Append('\n');
-    }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Signal(int processId, int signal);
 }

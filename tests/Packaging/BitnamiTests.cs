@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Packaging;
 
@@ -20,7 +20,7 @@ public sealed class BitnamiTests : IDisposable
     public async Task GoCluster_WithRootsPassword_IsTakenOverPodByPodAndShrinks()
     {
         string go = RealTool.RequireEtcd35("etcd");
-        Process[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(go, pod, replicas: 3))];
+        ServerProcess[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(go, pod, replicas: 3))];
         await UntilAsync(0, "put", "a", "b");
         await UntilAsync(0, "user", "add", "root:secret");
         await UntilAsync(0, "auth", "enable");
@@ -36,7 +36,7 @@ public sealed class BitnamiTests : IDisposable
                 await File.WriteAllTextAsync(_servers.File($"{pod}/data/member_id"), id);
                 await File.WriteAllTextAsync(_servers.File($"{pod}/member_removal.log"), await UntilAsync(0, Root, "member", "remove", id));
             }
-            await KillAsync(pods[pod]);
+            pods[pod].Kill();
             Start(Script("entrypoint.sh"), pod, replicas: 3, [Script("run.sh")]);
             await UntilReadyAsync(pod);
         }
@@ -76,9 +76,9 @@ public sealed class BitnamiTests : IDisposable
     public async Task Pod_WithPeerTlsSwitchedOn_IsNotReadyUntilItsPeersReachIt()
     {
         string[] settings = [.. s_withoutPassword, "ETCD_PEER_AUTO_TLS=true"];
-        Process[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(OurProgram.Path("etcd"), pod, replicas: 3, more: settings))];
+        ServerProcess[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(OurProgram.Path("etcd"), pod, replicas: 3, more: settings))];
         await UntilAsync(2, "put", "a", "b");
-        await KillAsync(pods[2]);
+        pods[2].Kill();
         IEnumerable<string> secure = Variables(2, replicas: 3).Where(each => each.Contains($":{_peers[2]}", StringComparison.Ordinal))
             .Select(static each => each.Replace("http:", "https:", StringComparison.Ordinal));
 
@@ -96,7 +96,7 @@ public sealed class BitnamiTests : IDisposable
         string folder = Directory.CreateDirectory(_servers.File("snapshots")).FullName;
         string[] recovers = ["ETCD_DISASTER_RECOVERY=yes", $"ETCD_SNAPSHOTS_DIR={folder}"];
         Assert.Contains("not ready", Run("healthcheck.sh", 0).Error, StringComparison.Ordinal);
-        Process first = Start(Script("run.sh"), 0, replicas: 1, more: recovers);
+        ServerProcess first = Start(Script("run.sh"), 0, replicas: 1, more: recovers);
         await UntilReadyAsync(0);
         Assert.Equal(1, Etcdctl(0, "put", "a", "anybody").ExitCode);
         foreach (string minute in (string[])["01", "02"])
@@ -105,7 +105,7 @@ public sealed class BitnamiTests : IDisposable
             await UntilAsync(0, Root, "snapshot", "save", $"{folder}/db-2026-01-01_10-{minute}");
         }
         await File.WriteAllTextAsync($"{folder}/db-2026-01-01_10-03.part", "");
-        await KillAsync(first);
+        first.Kill();
         Directory.Delete(_servers.File("0"), recursive: true);
 
         Start(Script("run.sh"), 0, replicas: 1, more: recovers);
@@ -132,10 +132,10 @@ public sealed class BitnamiTests : IDisposable
     [Fact]
     public async Task OnePod_ListedAtAnotherPeerUrl_CanGrow()
     {
-        Process alone = Start(Script("run.sh"), 0, replicas: 1);
+        ServerProcess alone = Start(Script("run.sh"), 0, replicas: 1);
         await UntilAsync(0, Root, "member", "update", "etcd-0", $"--peer-urls=http://localhost:{Ports.Next()}");
         await UntilAsync(0, Root, "put", "a", "b");
-        await KillAsync(alone);
+        alone.Kill();
 
         Start(Script("run.sh"), 0, replicas: 3);
         Start(Script("run.sh"), 1, replicas: 3);
@@ -147,10 +147,10 @@ public sealed class BitnamiTests : IDisposable
     public async Task Password_ForAClusterThatRunsWithout_IsReportedUntilAuthenticationIsOn()
     {
         const string Warning = "is given a password for root, but authentication is off";
-        Process open = Start(Script("run.sh"), 0, replicas: 1, more: s_withoutPassword);
+        ServerProcess open = Start(Script("run.sh"), 0, replicas: 1, more: s_withoutPassword);
         await UntilAsync(0, "put", "a", "b");
         Assert.DoesNotContain(Warning, await MetricsAsync(), StringComparison.Ordinal);
-        await KillAsync(open);
+        open.Kill();
 
         Start(Script("run.sh"), 0, replicas: 1);
 
@@ -258,7 +258,7 @@ public sealed class BitnamiTests : IDisposable
             + (replicas == 1 ? "" : string.Join(',', _peers.Select(static (port, i) => $"etcd-{i}=http://127.0.0.1:{port}"))),
     ];
 
-    private Process Start(string program, int pod, int replicas, string[]? arguments = null, string[]? more = null) =>
+    private ServerProcess Start(string program, int pod, int replicas, string[]? arguments = null, string[]? more = null) =>
         _servers.Start("/usr/bin/env", [.. Variables(pod, replicas), .. more ?? [], program, .. arguments ?? []]);
 
     private ToolResult Run(string script, int pod, params string[] more) =>
@@ -285,12 +285,6 @@ public sealed class BitnamiTests : IDisposable
                 .FirstOrDefault(fields => fields.Contains(name))?[0]) is not null,
             $"{name} is listed");
         return id!;
-    }
-
-    private static Task KillAsync(Process pod)
-    {
-        pod.Kill();
-        return pod.WaitForExitAsync();
     }
 
     private async Task<int> CountMembersAsync() => (await UntilAsync(0, Root, "member", "list")).Count(static letter => letter == '\n');

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Packaging;
 
@@ -31,7 +32,7 @@ public sealed partial class MonitoringTests : IDisposable
         string prometheus = RealTool.Require("prometheus", "prometheus");
         int[] clients = [Ports.Next(), Ports.Next(), Ports.Next()], peers = [Ports.Next(), Ports.Next(), Ports.Next()];
         string cluster = string.Join(',', peers.Select(static (port, index) => $"m{index}=http://127.0.0.1:{port}"));
-        var members = new Process[clients.Length];
+        var members = new ServerProcess[clients.Length];
         await File.WriteAllTextAsync(_servers.File("key"), $"{1:x64}", TestContext.Current.CancellationToken);
         for (int index = 0; index < clients.Length; index++)
         {

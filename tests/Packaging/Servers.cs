@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Packaging;
 
@@ -7,7 +7,7 @@ namespace Packaging;
 internal sealed class Servers : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly List<Process> _processes = [];
+    private readonly List<ServerProcess> _processes = [];
 
     public HttpClient Http { get; } = new();
 
@@ -15,16 +15,10 @@ internal sealed class Servers : IDisposable
 
     public string File(string name) => _folder.Combine(name);
 
-    public Process Start(string program, params string[] arguments)
+    public ServerProcess Start(string program, params string[] arguments)
     {
-        ProcessStartInfo start = OurProgram.StartInfo(program, arguments);
-        (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
-        Process process = Process.Start(start)!;
-        process.ErrorDataReceived += (_, line) => Log(line.Data);
-        process.BeginErrorReadLine();
-        process.BeginOutputReadLine();
-        _processes.Add(process);
-        return process;
+        _processes.Add(new ServerProcess(program, arguments));
+        return _processes[^1];
     }
 
     /// <summary>Waits until a page says something.</summary>
@@ -46,19 +40,13 @@ internal sealed class Servers : IDisposable
 
     public void Dispose()
     {
-        foreach (Process process in _processes)
+        foreach (ServerProcess process in _processes)
         {
-            process.Kill();
-            process.WaitForExit();
             process.Dispose();
+            foreach (string line in process.Log.Split('\n').Where(static line => line.Contains("\"fatal\"", StringComparison.Ordinal)))
+                TestContext.Current.TestOutputHelper?.WriteLine(line);
         }
         Http.Dispose();
         _folder.Dispose();
-    }
-
-    private static void Log(string? line)
-    {
-        if (line?.Contains("\"fatal\"", StringComparison.Ordinal) == true)
-            TestContext.Current.TestOutputHelper?.WriteLine(line);
     }
 }

@@ -17,10 +17,15 @@ public static class OurProgram
     public static ProcessStartInfo Server(params IEnumerable<string> arguments) => StartInfo(Path("etcd"), arguments);
 
     /// <summary>How to start any program. If it is our server, it gets the unit's filter of system calls.</summary>
-    public static ProcessStartInfo StartInfo(string program, params IEnumerable<string> arguments) =>
-        program == FindPublished("etcd") || program == Built("etcd", "bin")
+    public static ProcessStartInfo StartInfo(string program, params IEnumerable<string> arguments)
+    {
+        ProcessStartInfo start = program == FindPublished("etcd") || program == Built("etcd", "bin")
             ? new("/usr/bin/env", [.. SystemCallFilter.OfUnit, program, .. arguments])
             : new(program, arguments);
+        foreach (string inherited in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
+            start.Environment.Remove(inherited);
+        return start;
+    }
 
     /// <summary>The published program, or null if the tests were given none of that name.</summary>
     public static string? FindPublished(string name) =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Twin;
 
@@ -10,37 +11,23 @@ internal sealed class Server : IDisposable
 {
     private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(40);
 
-    private readonly Process _process;
-    private readonly StringBuilder _log = new();
+    private readonly ServerProcess _process;
 
     public Server(string program, Plan plan)
     {
         ProcessStartInfo start = OurProgram.StartInfo(program);
-        (start.RedirectStandardError, start.WorkingDirectory) = (true, plan.Folder);
-        foreach (string variable in start.Environment.Keys.Where(IsSetting).ToArray())
+        start.WorkingDirectory = plan.Folder;
+        foreach (string variable in start.Environment.Keys.Where(NamesProxy).ToArray())
             start.Environment.Remove(variable);
         foreach ((string variable, string value) in plan.Variables)
             start.Environment[variable] = value;
         Deliver(plan, start);
-        _process = Process.Start(start)!;
-        _process.ErrorDataReceived += (_, line) =>
-        {
-            lock (_log)
-                _log.AppendLine(line.Data);
-        };
-        _process.BeginErrorReadLine();
+        _process = new ServerProcess(start);
     }
 
     public bool IsRunning => !_process.HasExited;
 
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-                return _log.ToString();
-        }
-    }
+    public string Log => _process.Log;
 
     /// <summary>Go logs the last of these lines when it has opened all its listeners, which ours does before the first.</summary>
     private bool IsServing => Log is var log && log.Contains("serving client traffic", StringComparison.Ordinal)
@@ -60,21 +47,11 @@ internal sealed class Server : IDisposable
         return "hangs";
     }
 
-    public async Task StopAsync()
-    {
-        RealTool.Run("/bin/kill", [$"{_process.Id}"]);
-        await _process.WaitForExitAsync().WaitAsync(s_startLimit);
-    }
+    public Task StopAsync() => Task.Run(_process.Stop);
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 
-    private static bool IsSetting(string variable) =>
-        variable.StartsWith("ETCD", StringComparison.Ordinal) || variable.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
+    private static bool NamesProxy(string variable) => variable.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);
 
     private static void Deliver(Plan plan, ProcessStartInfo start)
     {

@@ -1,24 +1,21 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
-using System.Text;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 
 namespace Crash.Hosts;
 
 /// <summary>One member as a process on a host of its own, which can be killed, frozen and started again on its data.</summary>
-internal sealed partial class MemberProcess(int host, TestNetwork network, string dataDirectory, SmallDisk? disk, HostClock? clock) : IDisposable
+internal sealed class MemberProcess(int host, TestNetwork network, string dataDirectory, SmallDisk? disk, HostClock? clock) : IDisposable
 {
     public const int ClientPort = 2379, PeerPort = 2380, FailPointPort = 22381;
 
     /// <summary>In a flag, stands for each member's <see cref="DataDirectory"/>.</summary>
     public const string DataDirectoryMark = "{data-dir}";
 
-    private const int Terminate = 15, Continue = 18, Stop = 19;
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(30);
 
-    private readonly StringBuilder _log = new();
-    private Process? _process;
+    private ServerProcess? _process;
+    private string _earlierLogs = "";
 
     public int Host => host;
 
@@ -48,14 +45,7 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
     /// <summary>Exit code of the last run; null while it runs.</summary>
     public int? ExitCode { get; private set; }
 
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-                return _log.ToString();
-        }
-    }
+    public string Log => _earlierLogs + _process?.Log;
 
     /// <param name="program">Which server.</param>
     /// <param name="initialCluster">As in <c>--initial-cluster</c>.</param>
@@ -64,28 +54,18 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
     public void Start(string program, string initialCluster, IReadOnlyDictionary<string, string> environment, params string[] flags)
     {
         string clients = $"http://{Endpoint}";
-        var start = new ProcessStartInfo("/usr/bin/env", [
+        ProcessStartInfo start = OurProgram.StartInfo("/usr/bin/env", [
             "ip", "netns", "exec", network.Namespace(host),
             .. program == Programs.Ours || program == Programs.OursWithFailPoints ? SystemCallFilter.OfUnit : [], program,
             "--name", Name, "--data-dir", dataDirectory, "--listen-client-urls", clients, "--advertise-client-urls", clients,
             "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, "--initial-cluster", initialCluster,
             "--logger", "zap", "--log-level", "warn",
-            .. flags.Select(flag => flag.Replace(DataDirectoryMark, dataDirectory, StringComparison.Ordinal))])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
-        foreach (string inherited in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
-            start.Environment.Remove(inherited);
+            .. flags.Select(flag => flag.Replace(DataDirectoryMark, dataDirectory, StringComparison.Ordinal))]);
         foreach ((string name, string value) in environment.Concat(clock?.Environment ?? new Dictionary<string, string>()))
             start.Environment[name] = value;
         ExitCode = null;
-        _process = VolatileDisk?.Syncs.Start(start) ?? Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => Append(line.Data);
-        _process.ErrorDataReceived += (_, line) => Append(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _earlierLogs = Log;
+        _process = new ServerProcess(start, VolatileDisk is null ? null : VolatileDisk.Syncs.Start);
     }
 
     /// <summary>SIGKILL; nothing of it runs when this returns.</summary>
@@ -97,7 +77,7 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
     }
 
     /// <summary>SIGTERM, without waiting.</summary>
-    public void BeginStop() => Signal(Terminate);
+    public void BeginStop() => _process?.BeginStop();
 
     /// <summary>SIGTERM, and waits.</summary>
     public void StopInOrder()
@@ -108,9 +88,9 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
     }
 
     /// <summary>SIGSTOP: it holds its connections and says nothing.</summary>
-    public void Freeze() => Signal(Stop);
+    public void Freeze() => _process?.Freeze();
 
-    public void Thaw() => Signal(Continue);
+    public void Thaw() => _process?.Thaw();
 
     /// <returns>False if it still runs after that time.</returns>
     public bool WaitForEnd(TimeSpan limit)
@@ -119,11 +99,10 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
             return true;
         if (!_process.WaitForExit(limit))
             return false;
-        _process.WaitForExit(); // Its last words have been read.
         ExitCode = _process.ExitCode;
         HostClock.Forget(_process.Id);
         _process.Dispose();
-        _process = null;
+        (_earlierLogs, _process) = (Log, null);
         return true;
     }
 
@@ -135,21 +114,4 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
         disk?.Dispose();
         VolatileDisk?.Dispose();
     }
-
-    private void Signal(int signal)
-    {
-        if (IsRunning)
-            _ = SendSignal(_process!.Id, signal);
-    }
-
-    private void Append(string? line)
-    {
-        if (line is null)
-            return;
-        lock (_log)
-            _log.Append(line).Append('\n');
-    }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int SendSignal(int processId, int signal);
 }

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Pki;
 
@@ -9,7 +9,7 @@ namespace Etcdctl.Tests.Pki;
 internal sealed class ManagedCluster(params string[] names) : IDisposable
 {
     private readonly TempDirectory _folder = new();
-    private readonly Dictionary<string, Process> _members = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ServerProcess> _members = new(StringComparer.Ordinal);
     private readonly int _clientPort = Ports.Next(), _peerPort = Ports.Next();
 
     public string P(string path) => _folder.Combine(path);
@@ -44,7 +44,7 @@ internal sealed class ManagedCluster(params string[] names) : IDisposable
             + $"audit-log-path: '{P($"{name}.audit")}'\n{(isManaged ? $"ca-dir: '{P($"{name}/ca")}'\n" : "")}";
         File.WriteAllText(P($"{name}.yaml"), settings);
         File.WriteAllText(P($"{name}.log"), "");
-        _members[name] = Process.Start(OurProgram.Server("--config-file", P($"{name}.yaml")))!;
+        _members[name] = new ServerProcess(OurProgram.Server("--config-file", P($"{name}.yaml")));
     }
 
     public Task WaitUntilServingAsync(string name) => UntilAsync($"{name}.log", "ready to serve client requests");
@@ -61,9 +61,8 @@ internal sealed class ManagedCluster(params string[] names) : IDisposable
     /// <summary>Gracefully, so that a leader hands over first.</summary>
     public async Task StopAsync(string name)
     {
-        _members.Remove(name, out Process? member);
-        RealTool.Run("/bin/kill", ["-TERM", $"{member!.Id}"]).Succeeded();
-        await member.WaitForExitAsync(TestContext.Current.CancellationToken);
+        _members.Remove(name, out ServerProcess? member);
+        await Task.Run(member!.Stop);
         member.Dispose();
     }
 
@@ -119,12 +118,8 @@ internal sealed class ManagedCluster(params string[] names) : IDisposable
 
     public void Dispose()
     {
-        foreach (Process member in _members.Values)
-        {
-            member.Kill();
-            member.WaitForExit();
+        foreach (ServerProcess member in _members.Values)
             member.Dispose();
-        }
         _folder.Dispose();
     }
 

@@ -1,21 +1,18 @@
-using System.Diagnostics;
-using System.Text;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Pki;
 
 /// <summary>Three etcd servers on 127.0.0.1 to 127.0.0.3, started from what <c>pki up --in-place</c> wrote.</summary>
-internal sealed class SecureCluster : IAsyncDisposable
+internal sealed class SecureCluster : IDisposable
 {
     public const string Members = "a=127.0.0.1,b=127.0.0.2,c=127.0.0.3";
 
     private static readonly string[] s_names = ["a", "b", "c"];
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     private readonly string _program;
     private readonly TempDirectory _folder = new();
-    private readonly Dictionary<string, Process> _members = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, StringBuilder> _logs = s_names.ToDictionary(static name => name, static _ => new StringBuilder(), StringComparer.Ordinal);
+    private readonly Dictionary<string, ServerProcess> _members = new(StringComparer.Ordinal);
 
     public string Folder => _folder.Path;
 
@@ -28,14 +25,7 @@ internal sealed class SecureCluster : IAsyncDisposable
     /// <summary>The <c>Next:</c> commands that the set-up printed.</summary>
     public IReadOnlyList<string> NextCommands { get; private set; } = [];
 
-    public string Logs
-    {
-        get
-        {
-            lock (_logs)
-                return string.Join('\n', _logs.Select(static log => $"--- {log.Key}\n{log.Value}"));
-        }
-    }
+    public string Logs => string.Join('\n', _members.Select(static member => $"--- {member.Key}\n{member.Value.Log}"));
 
     private SecureCluster(string program) => _program = program;
 
@@ -75,60 +65,21 @@ internal sealed class SecureCluster : IAsyncDisposable
     {
         foreach (string name in s_names)
         {
-            RealTool.Run("/bin/kill", ["-TERM", _members[name].Id.ToString()]).Succeeded();
-            await _members[name].WaitForExitAsync(TestContext.Current.CancellationToken);
+            await Task.Run(_members[name].Stop);
             _members[name].Dispose();
-            lock (_logs)
-                _logs[name].Clear();
             Launch(name);
             await WaitUntilServingAsync(name);
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        foreach (Process member in _members.Values)
-        {
-            if (!member.HasExited)
-                member.Kill();
-            await member.WaitForExitAsync();
+        foreach (ServerProcess member in _members.Values)
             member.Dispose();
-        }
         _folder.Dispose();
     }
 
-    private void Launch(string name)
-    {
-        ProcessStartInfo start = OurProgram.StartInfo(_program, "--config-file", P($"{name}/etcd.yaml"));
-        (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
-        foreach (string variable in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
-            start.Environment.Remove(variable);
-        Process process = Process.Start(start)!;
-        process.ErrorDataReceived += Collect;
-        process.OutputDataReceived += Collect;
-        process.BeginErrorReadLine();
-        process.BeginOutputReadLine();
-        _members[name] = process;
+    private void Launch(string name) => _members[name] = new ServerProcess(_program, "--config-file", P($"{name}/etcd.yaml"));
 
-        void Collect(object sender, DataReceivedEventArgs line)
-        {
-            lock (_logs)
-                _logs[name].AppendLine(line.Data);
-        }
-    }
-
-    private async Task WaitUntilServingAsync(string name)
-    {
-        var watch = Stopwatch.StartNew();
-        while (true)
-        {
-            lock (_logs)
-            {
-                if (_logs[name].ToString().Contains("ready to serve client requests", StringComparison.Ordinal))
-                    return;
-            }
-            Assert.True(!_members[name].HasExited && watch.Elapsed < s_limit, Logs);
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
-    }
+    private Task WaitUntilServingAsync(string name) => Wait.ForTextAsync(() => _members[name].Log, "ready to serve client requests");
 }

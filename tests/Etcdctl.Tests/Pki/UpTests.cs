@@ -9,7 +9,7 @@ public sealed class UpTests
     [Fact]
     public async Task Up_ThreeMembers_ClusterRunsChecksCleanAndSurvivesARotation()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync();
+        using SecureCluster cluster = await SecureCluster.StartAsync();
 
         // Go's etcdctl and ours, over mutual TLS. The command works exactly as it was printed.
         Assert.Contains("is healthy", Output(cluster.Etcdctl("endpoint", "health")), StringComparison.Ordinal);
@@ -43,7 +43,7 @@ public sealed class UpTests
     [Fact]
     public async Task Rotate_OurMembersUnderLoad_NoRestartAndNoFailure()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         string stale = cluster.P("stale.pem");
         File.Copy(cluster.P("client/client.pem"), stale);
         var pair = new TestPair(cluster.P("client/client.pem"), cluster.P("client/client-key.pem"), "");
@@ -64,7 +64,7 @@ public sealed class UpTests
     [Fact]
     public async Task Rotate_ClientWithItsOldCertificate_IsNamedUntilItHasSwitched()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         await cluster.UpAsync(SecureCluster.Members, "--client-name", "coredns");
         Assert.True(Passes(cluster, cluster.ClientPort, "clients/coredns/client"));
         await RotateAsync(cluster, 1);

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Real;
 
@@ -47,7 +47,7 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         _members.Start("a");
         ToolResult invited = await AsRootAsync("member", "invite", "b", "--ttl=1h");
         SetUp("join", "b", [.. ports, LastWord(invited)]);
-        Process b = _members.Start("b");
+        ServerProcess b = _members.Start("b");
         await UntilAsync(static result => result.Output.Contains(", started, b,", StringComparison.Ordinal), "member", "list");
         await UntilAsync(static result => result.Code == 0, "endpoint", "status", "--cluster");
 

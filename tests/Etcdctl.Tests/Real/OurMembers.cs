@@ -1,23 +1,21 @@
-using System.Diagnostics;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Real;
 
 /// <summary>A cluster of this project's servers, for the commands that Go's etcd does not serve.</summary>
 internal sealed class OurMembers : IDisposable
 {
-    private readonly List<Process> _members = [];
+    private readonly List<ServerProcess> _members = [];
+    private readonly List<ProcessCluster> _clusters = [];
 
     public TempDirectory Folder { get; } = new();
 
     public void Dispose()
     {
-        foreach (Process member in _members)
-        {
-            member.Kill();
-            member.WaitForExit();
+        foreach (ServerProcess member in _members)
             member.Dispose();
-        }
+        _clusters.ForEach(static cluster => cluster.Dispose());
         Folder.Dispose();
     }
 
@@ -28,36 +26,22 @@ internal sealed class OurMembers : IDisposable
         text);
 
     /// <param name="number">In the order of their starts, from 0.</param>
-    public void Kill(int number)
-    {
-        _members[number].Kill();
-        _members[number].WaitForExit();
-    }
+    public void Kill(int number) => _clusters[^1].Members[number].Kill();
 
     /// <summary>Starts the member that <c>etcd init</c> or <c>etcd join</c> has set up in the folder of that name.</summary>
-    public Process Start(string name)
+    public ServerProcess Start(string name)
     {
-        _members.Add(Process.Start(OurProgram.Server("--config-file", Folder.Combine($"{name}/etcd.yaml")))!);
+        _members.Add(new ServerProcess(OurProgram.Server("--config-file", Folder.Combine($"{name}/etcd.yaml"))));
         return _members[^1];
     }
 
     /// <returns>The members' client URLs.</returns>
     public string[] Start(string[] names, Func<string, string[]> flagsOf)
     {
-        string[] peers = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
-        string[] clients = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
-        foreach ((string name, string peer, string client) in names.Zip(peers, clients))
-        {
-            _members.Add(Process.Start(OurProgram.Server(
-            [
-                $"--name={name}", $"--data-dir={Folder.Combine(name)}", $"--log-outputs={Folder.Combine($"{name}.log")}",
-                "--bcrypt-cost=4",
-                $"--listen-client-urls={client}", $"--advertise-client-urls={client}", "--unsafe-no-fsync",
-                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
-                $"--initial-cluster={string.Join(',', names.Zip(peers, static (one, url) => $"{one}={url}"))}",
-                .. flagsOf(name),
-            ]))!);
-        }
-        return clients;
+        MemberPlan PlanOf(string name) => new(EtcdProgram.Ours, [$"--log-outputs={Folder.Combine($"{name}.log")}", .. flagsOf(name)], name);
+        var cluster = new ProcessCluster(Folder, [.. names.Select(PlanOf)], "--bcrypt-cost=4", "--unsafe-no-fsync");
+        _clusters.Add(cluster);
+        cluster.Members.ForEach(static member => member.Launch());
+        return [.. cluster.Members.Select(static member => $"http://{member.Endpoint}")];
     }
 }

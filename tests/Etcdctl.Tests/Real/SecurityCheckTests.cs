@@ -60,7 +60,7 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
     [Fact]
     public async Task CheckAndTop_ClusterOfPkiUp_ReportToRootOnlyAndTheFixesRun()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         string[] root = [$"--endpoints={cluster.Endpoints.Split(',')[0]}", "--command-timeout=1m", .. ClientOf(cluster.Folder)];
         RealTool.Run("/bin/chmod", ["755", cluster.P("b/data"), cluster.P("b/ssl/peer-key.pem"), cluster.P("b/data/member/snap/db")])
             .Succeeded();

@@ -48,8 +48,7 @@ public sealed class RestoredServerTests : IDisposable
     [MemberData(nameof(Servers))]
     public async Task Cluster_OfThreeRestoredMembers_HasTheKeysAndOneHash(Server kind)
     {
-        using var members = new RestoredCluster(_folder, Tool.Snapshot(_folder, "v35-mixed"));
-        await members.RestoreAsync();
+        using ProcessCluster members = await RestoredCluster.PrepareAsync(_folder, Tool.Snapshot(_folder, "v35-mixed"));
 
         members.Start(ProgramOf(kind));
 
@@ -61,8 +60,7 @@ public sealed class RestoredServerTests : IDisposable
     [Fact]
     public async Task Cluster_EachMemberOfAnotherKind_IsOne()
     {
-        using var members = new RestoredCluster(_folder, Tool.Snapshot(_folder, "v35-mixed"));
-        await members.RestoreAsync();
+        using ProcessCluster members = await RestoredCluster.PrepareAsync(_folder, Tool.Snapshot(_folder, "v35-mixed"));
 
         members.Start(ProgramOf(Server.Ours), ProgramOf(Server.Go34), ProgramOf(Server.Go35));
 
@@ -129,7 +127,7 @@ public sealed class RestoredServerTests : IDisposable
         await golden.CheckKeysAsync(client);
     }
 
-    private static async Task CheckAsync(RestoredCluster cluster)
+    private static async Task CheckAsync(ProcessCluster cluster)
     {
         JsonNode expected = GoldenServer.Expected("v35-mixed");
         uint hash = (uint)expected["hashkv"]![0]!["hash"]!;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
@@ -8,26 +7,14 @@ namespace Interop.Servers;
 /// <summary>A discovery service as a process: <c>etcd discovery</c>, or Debian's <c>discovery.etcd.io</c>.</summary>
 internal sealed class DiscoveryProcess : IDisposable
 {
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(30);
-
-    private readonly Process _process;
+    private readonly ServerProcess _process;
     private readonly string _url;
 
     private DiscoveryProcess(string program, int port, params string[] arguments)
     {
         _url = $"http://127.0.0.1:{port}";
-        _process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false })!;
-        _process.OutputDataReceived += static (_, _) => { };
-        _process.ErrorDataReceived += static (_, _) => { };
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        long started = Stopwatch.GetTimestamp();
-        while (!Sockets.Listens(_process.Id, port))
-        {
-            if (_process.HasExited || Stopwatch.GetElapsedTime(started) > s_startLimit)
-                throw new InvalidOperationException($"{program} does not serve");
-            Thread.Sleep(10);
-        }
+        _process = new ServerProcess(program, arguments);
+        _process.WaitUntil(() => Sockets.Listens(_process.Id, port), $"{program} does not serve");
     }
 
     public static DiscoveryProcess StartOurs(EtcdProcess store)
@@ -50,10 +37,5 @@ internal sealed class DiscoveryProcess : IDisposable
         return await client.GetStringAsync(string.Create(CultureInfo.InvariantCulture, $"{_url}/new?size={size}"), cancellationToken);
     }
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.TestKit;
+using Etcd.TestKit.Processes;
 
 namespace Packaging.Operations;
 
@@ -9,7 +10,7 @@ namespace Packaging.Operations;
 internal sealed class RunbookCluster : IDisposable
 {
     private readonly Servers _servers = new();
-    private readonly Dictionary<char, Process> _running = [];
+    private readonly Dictionary<char, ServerProcess> _running = [];
     private readonly int _clientPort = Ports.Next();
     private readonly int _peerPort = Ports.Next();
     private readonly X509Certificate2 _authority;

@@ -1,12 +1,14 @@
 # shellcheck shell=bash
-# Installs what test projects declare in tests/needs.txt; part of ./dev.
+# Installs what test projects declare in their traits Needs and LongNeeds (docs/internals/tests.md#traits); part of ./dev.
+source tests/traits.sh
 
-# ensure_needs normal|long PROJECT …
+# ensure_needs TIER PROJECT …
 ensure_needs() {
-  local need needs packages=()
-  needs=$(awk -v size="$1" -v projects=" ${*:2} " '
-    index(projects, " " $1 " ") && ($2 != "--long" || size == "long") { for (i = 2; i <= NF; i++) if ($i != "--long") print $i }
-  ' tests/needs.txt | sort -u)
+  local project need needs packages=()
+  needs=$(for project in "${@:2}"; do
+    trait_of "$project" Needs
+    if [ "$1" = long ]; then trait_of "$project" LongNeeds; fi
+  done | tr ' ' '\n' | sort -u)
   for need in $needs; do if [[ $need != @* ]]; then packages+=("$need"); fi; done
   ensure_packages ${packages[@]+"${packages[@]}"}
   for need in $needs; do if [[ $need == @* ]]; then ensure_peer "${need#@}"; fi; done
@@ -32,7 +34,7 @@ ensure_peer() {
     vault) ensure_from_conda "$1" 2.0.1 vault ;;
     azurite) ensure_from_npm "$1" 3.35.0 ;;
     npm-etcd3) ensure_node_client ;;
-    *) fail "tests/needs.txt names @$1, which tests/needs.sh cannot install" ;;
+    *) fail "a test project needs @$1, which tests/needs.sh cannot install" ;;
   esac
 }
 

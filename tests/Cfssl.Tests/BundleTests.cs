@@ -30,7 +30,7 @@ public sealed class BundleTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("-cert leaf.pem -ca-bundle root.pem -int-bundle int.pem")]
     [InlineData("-cert leaf.pem -ca-bundle root.pem -int-bundle int.pem -flavor optimal -key leaf-key.pem")]
     [InlineData("-cert leaf.pem -ca-bundle root.pem -int-bundle int.pem -flavor force")]
@@ -53,7 +53,7 @@ public sealed class BundleTests : IDisposable
         Assert.Equal(Comparable(JsonNode.Parse(theirs.Output)!), Comparable(our));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("")]
     [InlineData("-cert leaf.pem -ca-bundle root.pem -int-bundle root.pem")]
     [InlineData("-cert leaf.pem -key root-key.pem -ca-bundle root.pem -int-bundle int.pem")]
@@ -81,7 +81,7 @@ public sealed class BundleTests : IDisposable
         Assert.Contains("server auth", ours.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void Bundle_ThroughTheFilesOfCfssljson_MakesAServableChain()
     {
         string bundle = OurTool.Cfssl(Arguments("-cert leaf.pem -ca-bundle root.pem -int-bundle int.pem", "stash")).Succeeded().Output;

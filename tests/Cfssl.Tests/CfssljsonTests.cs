@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>cfssljson against the original: files, modes, contents, messages, exit codes.</summary>
+[SystemTest]
 public sealed class CfssljsonTests : IDisposable
 {
     private readonly TempDirectory _theirs = new();

@@ -19,7 +19,7 @@ public sealed class CommandTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public void RenewCa_KeepsEverythingAndIssuedCertificatesStayGood()
     {
         Save("leaf", File.ReadAllText(P("leaf.json")), Ca("gencert", "-"));
@@ -35,7 +35,7 @@ public sealed class CommandTests : IDisposable
         Openssl("verify", "-CAfile", P("renewed.pem"), P("leaf.pem"));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void SelfSign_LeafWithItsOwnNames_AsTheOriginalButWithNames()
     {
         string[] arguments = ["selfsign", "ignored.example", P("leaf.json")];
@@ -63,7 +63,7 @@ public sealed class CommandTests : IDisposable
         Assert.Contains("extension 1.2.3.4 critical=False 0102", CertificateFields.Of(CertificateFields.Member(ours.Output, "cert")));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void GenCsr_ForAnExistingKey_FromRequestOrCertificate()
     {
         ToolResult fromRequest = OurTool.Cfssl("gencsr", "-key", P("ca-key.pem"), P("leaf.json")).Succeeded();
@@ -82,7 +82,7 @@ public sealed class CommandTests : IDisposable
         Assert.Contains("CA:TRUE, pathlen:2", text, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void GenCert_OverridesOnTheCommandLine_AreInTheCertificate()
     {
         string[] overrides = ["-hostname", "b.example,10.0.0.2", "-crl", "http://crl.example/"];
@@ -99,7 +99,7 @@ public sealed class CommandTests : IDisposable
         Assert.DoesNotContain("leaf.example", text, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("genkey @leaf.json", "csr,key")]
     [InlineData("genkey -initca @leaf.json", "cert,csr,key")]
     [InlineData("gencert -initca @leaf.json", "cert,csr,key")]
@@ -116,7 +116,7 @@ public sealed class CommandTests : IDisposable
         Assert.Equal(StderrLines.Of(theirs.Error), StderrLines.Of(ours.Error));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void Sign_SubjectFileAndHostnames_ReplaceThoseOfTheCsr()
     {
         Write("leaf.csr", CertificateFields.Member(OurTool.Cfssl("genkey", P("leaf.json")).Succeeded().Output, "csr"));
@@ -135,7 +135,7 @@ public sealed class CommandTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("""{"expiry":"1h","backdate":"10h"}""", "hint: the CA expired on ")]
     [InlineData("""{"expiry":"50h","backdate":"-10h"}""", "hint: the CA is not valid before ")]
     public void GenCert_CaOutsideItsLife_SignsAsTheOriginalDoesAndSaysSo(string life, string hint)
@@ -160,7 +160,7 @@ public sealed class CommandTests : IDisposable
         Assert.Empty(ours.Output);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("odd", "hint: the profile \"odd\" has the unknown usage \"servr auth\", which is ignored")]
     [InlineData("servr", "hint: the profile \"servr\" does not exist and the default profile was used; the configuration has: odd")]
     public void GenCert_WhatTheOriginalIgnoresSilently_HasAHint(string profile, string hint)
@@ -192,7 +192,7 @@ public sealed class CommandTests : IDisposable
         Assert.Empty(ours.Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void CertInfo_OfARunningServer_SameAsOfItsFile()
     {
         Save("server", """{"CN":"server","hosts":["127.0.0.1"]}""", Ca("gencert", "-"));
@@ -201,13 +201,13 @@ public sealed class CommandTests : IDisposable
         Assert.Equal(OurTool.Cfssl("certinfo", "-cert", P("server.pem")).Output, OurTool.Cfssl("certinfo", "-domain", server.Address).Succeeded().Output);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("config")]
     [InlineData("csr")]
     public void PrintDefaults_SameBytesAsTheOriginal(string what) =>
         Assert.Equal(DebianCfssl.Run("print-defaults", what).Output, OurTool.Cfssl("print-defaults", what).Succeeded().Output);
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("list")]
     [InlineData("bogus")]
     public void PrintDefaults_List_SameLinesInAnyOrder(string what) => Assert.Equal(

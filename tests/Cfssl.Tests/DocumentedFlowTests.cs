@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>The certificate set-up of the user's documents, with every mix of the original's programs and ours.</summary>
+[SystemTest]
 public sealed class DocumentedFlowTests(DocumentedFlow flow) : IClassFixture<DocumentedFlow>
 {
     [Fact]

@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>Bad input: the same line on stderr and the same exit code as the original, nothing on stdout, and a hint.</summary>
+[SystemTest]
 public sealed class ErrorTests : IDisposable
 {
     private static readonly PreparedFiles s_files = new();

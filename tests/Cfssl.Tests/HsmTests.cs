@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>CA keys in a token, with SoftHSM as the token.</summary>
+[SystemTest]
 public sealed class HsmTests : IDisposable
 {
     private const string Pin = "4711";

@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>The certificates of the documented flow, made by our programs, in use by curl and Debian's etcd and etcdctl.</summary>
+[SystemTest]
 public sealed class MutualTlsTests(DocumentedFlow flow) : IClassFixture<DocumentedFlow>
 {
     private static readonly Dictionary<string, string> s_v3 = new(StringComparer.Ordinal) { ["ETCDCTL_API"] = "3" };

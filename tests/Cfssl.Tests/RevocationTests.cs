@@ -7,6 +7,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>CRLs, OCSP and the certificate database, judged by openssl and shared with the original.</summary>
+[SystemTest]
 public sealed class RevocationTests : IDisposable
 {
     private static readonly PreparedFiles s_files = new();

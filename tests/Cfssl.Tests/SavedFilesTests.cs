@@ -78,7 +78,7 @@ public sealed class SavedFilesTests : IDisposable
     }
 
     /// <summary>As cfssl 1.6.5; the packaged 1.2 does not know <c>copy_extensions</c>.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public void Sign_CopiedKeyUsage_StandsInPlaceOfTheProfiles()
     {
         RealTool.Run(

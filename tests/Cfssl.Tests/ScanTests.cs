@@ -21,7 +21,7 @@ public sealed class ScanTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public void Scan_TlsServer_SameGradesAsTheOriginal()
     {
         using RunningServer server = RunningServer.Start(
@@ -66,7 +66,7 @@ public sealed class ScanTests : IDisposable
         Assert.DoesNotContain("127.0.0.1:3", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void Scan_List_DescribesEveryScannerInTheOriginalsWords()
     {
         JsonNode theirs = JsonNode.Parse(DebianCfssl.Run("scan", "-list").Succeeded().Output)!;

@@ -5,6 +5,7 @@ using Etcd.TestKit;
 namespace Cfssl.Tests;
 
 /// <summary>Our server against the original's: the same answers, and each one's client with the other's server.</summary>
+[SystemTest]
 public sealed class ServeTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -5,6 +5,7 @@ namespace Cfssl.Tests;
 
 /// <summary>The same CSR signed under the same profile by the original and by ours must give the same certificate, byte for byte
 /// but for serial number and signature; what one refuses the other refuses with the same line.</summary>
+[SystemTest]
 public sealed class SignMatrixTests : IDisposable
 {
     private const string Names = """{"C":"CN","ST":"ShenZhen","L":"ShenZhen","O":"k8s","OU":"system"}""";

@@ -64,7 +64,7 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
     }
 
     private ToolResult Etcdutl(params string[] arguments) =>
-        RealTool.Run("/usr/bin/env", [.. _environment, OurProgram.Path("etcdutl"), .. arguments]);
+        RealTool.Run("/usr/bin/env", [.. _environment, OurProgram.Native("etcdutl"), .. arguments]);
 
     private ToolResult Export(long revision, string file) =>
         Etcdutl("archive", "export", s_url, file, "--rev", revision.ToString(CultureInfo.InvariantCulture));

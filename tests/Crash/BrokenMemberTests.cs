@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Crash.Faults;
 using Crash.Hosts;
 using Etcd.Client;
+using Etcd.TestKit;
 
 namespace Crash;
 
@@ -18,7 +19,7 @@ public sealed class BrokenMemberTests
     [InlineData("raftBeforeAdvance")]
     public async Task EntryCannotBeApplied_WhateverHangs_ProcessIsGone(string hanging)
     {
-        using TestCluster cluster = await TestCluster.StartAsync(1, Programs.OursWithFailPoints);
+        using TestCluster cluster = await TestCluster.StartAsync(1, OurProgram.WithFailPoints);
         using var control = new FailPointControl();
         MemberProcess member = cluster.Members[0];
         Assert.True(await control.SetAsync(member, "beforeApplyOneEntryNormal", "sleep(500)")); // Time for the other part to begin to hang.

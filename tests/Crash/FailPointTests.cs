@@ -4,6 +4,7 @@ using Crash.History;
 using Crash.Hosts;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 
 namespace Crash;
 
@@ -36,7 +37,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
     public async Task FailPoints_FireInAClusterOfThree_LoseNothing()
     {
         using TestCluster cluster = await TestCluster.StartAsync(
-            Members, Programs.OursWithFailPoints,
+            Members, OurProgram.WithFailPoints,
             "--snapshot-count", "100", "--snapshot-catchup-entries", "10", "--backend-batch-interval", "10ms", "--bootstrap-defrag-threshold-megabytes", "1");
         using var control = new FailPointControl();
         string[] names = await control.NamesAsync(cluster.Members[0]);

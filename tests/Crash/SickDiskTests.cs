@@ -26,7 +26,7 @@ public sealed class SickDiskTests(ITestOutputHelper output)
         MemberProcess leader = (await cluster.LeaderAsync())!, sick = cluster.Members[(leader.Host + 1) % 3];
         sick.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(200));
 
-        ToolResult result = RealTool.Run(OurProgram.Path("etcdctl"), ["--endpoints", leader.Endpoint, "member", "ok-to-stop", leader.Name]);
+        ToolResult result = RealTool.Run(OurProgram.Native("etcdctl"), ["--endpoints", leader.Endpoint, "member", "ok-to-stop", leader.Name]);
 
         Assert.Contains($"{sick.Name} has a slow disk", result.Output, StringComparison.Ordinal);
         Assert.Equal(1, result.ExitCode);
@@ -41,7 +41,7 @@ public sealed class SickDiskTests(ITestOutputHelper output)
         sick.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(200));
         const string Steps = """for i in $(seq 10); do "$@" alarm list; sleep 1; done; "$@" doctor""";
 
-        ToolResult result = RealTool.Run("/bin/sh", ["-c", Steps, "sh", OurProgram.Path("etcdctl"), "--endpoints", leader.Endpoint]);
+        ToolResult result = RealTool.Run("/bin/sh", ["-c", Steps, "sh", OurProgram.Native("etcdctl"), "--endpoints", leader.Endpoint]);
 
         Assert.Contains($"{sick.Name} has a slow disk", result.Output, StringComparison.Ordinal);
     }

@@ -18,7 +18,9 @@ internal sealed class Paths(string root)
 
     /// <summary><c>PATH</c> with our programs before the machine's.</summary>
     public static string OurPrograms { get; } = string.Join(
-        ':', [.. ((string[])["etcd", "etcdctl", "cfssl", "cfssljson"]).Select(static program => Path.GetDirectoryName(OurProgram.Path(program))), MachinePrograms]);
+        ':',
+        ((string[])[OurProgram.Native("etcd"), OurProgram.Native("etcdctl"), OurProgram.Jit("cfssl"), OurProgram.Jit("cfssljson")])
+            .Select(Path.GetDirectoryName).Append(MachinePrograms));
 
     /// <summary>A text of a document with its absolute paths moved. Certificates are the same on every machine, data is not.</summary>
     public string Move(string text, int machine)

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>The contract and each kind of credentials on Microsoft's emulator. Tokens come from a mock.</summary>
+[SystemTest]
 public sealed class AzuriteTests : BucketContract, IClassFixture<SharedServer<Azurite>>, IDisposable
 {
     private const string Key = "AZURE_STORAGE_KEY", Sas = "AZURE_STORAGE_SAS_TOKEN", Connection = "AZURE_STORAGE_CONNECTION_STRING";

@@ -6,6 +6,7 @@ using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>Buckets of each cloud that fail for a while.</summary>
+[SystemTest]
 public sealed class BusyBucketTests : IDisposable
 {
     private static readonly string s_whole = Response(200, "whole");

@@ -39,7 +39,7 @@ public sealed class CloudFaultTests : IDisposable
         _issuer.Dispose();
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Create_TokenExpiresDuringTheUpload_UploadsAllAgainWithANewOne(string cloud)
     {
@@ -49,7 +49,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.Equal([0, 1 << 20, 1 << 20], _bucket.Requests.Select(static request => request.Body.AsSpan().Count('\0')));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Create_ServerCutsTheUploadOfAnExpiredToken_GetsANewOne(string cloud)
     {
@@ -59,7 +59,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.True(await store.CreateAsync("b", new byte[8 << 20], Token));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task List_IssuerIsDown_UsesTheOldTokenUntilItExpires(string cloud)
     {
@@ -84,7 +84,7 @@ public sealed class CloudFaultTests : IDisposable
         await store.ListAsync("", Token);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(Azure, 401, $$"""{"error_description":"{{RealS3.SecretKey}}","error_codes":[7000222]}""", "AADSTS7000222", "AZURE_")]
     [InlineData(Azure, 200, "<html/>", "has no token", "AZURE_STORAGE_KEY")]
     [InlineData(Google, 200, $$"""{"access_token":"a\n{{RealS3.SecretKey}}"}""", "has no token", "GOOGLE_APPLICATION_CREDENTIALS")]
@@ -100,7 +100,7 @@ public sealed class CloudFaultTests : IDisposable
     public void Credentials_ForAnotherMachine_NeedTls() =>
         Assert.Throws<ArchiveException>(static () => TokenService.RequireTls(new Uri("http://store.invalid")));
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("s3")]
     [MemberData(nameof(Clouds))]
     public async Task Create_StoreIgnoresTheConditionAtFirstOrLater_WritesNothingMeanwhile(string cloud)
@@ -118,7 +118,7 @@ public sealed class CloudFaultTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Create_ResponseIsLostAndItsOwnObjectHasTheName_HasWon(string cloud)
     {
@@ -136,7 +136,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.False(await store.CreateAsync("a", new byte[1], Token));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Create_GoogleAllowsOneWriteASecondToAName_PassesTheProbe()
     {
         var sinceProbe = new Stopwatch();
@@ -150,7 +150,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.True(await store.CreateAsync("a", new byte[1], Token));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(Azure, 503, "ServerBusy", "fails: 503 ServerBusy", "status page", 3)]
     [InlineData(Azure, 409, "ContainerBeingDeleted", "has no container", "create", 1)]
     [InlineData(Azure, 403, "AuthorizationPermissionMismatch", "denies access", "Storage Blob Data Contributor", 1)]
@@ -169,7 +169,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.Equal(attempts, _bucket.Requests.Count(static request => !request.IsProbe));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task List_EmptyPageInTheMiddle_GoesOn(string cloud)
     {
@@ -182,7 +182,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.Equal(["b", "z"], await store.ListAsync("", Token));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Calls_OtherServerOrCutBody_AreNotAnEmptyArchive(string cloud)
     {
@@ -197,7 +197,7 @@ public sealed class CloudFaultTests : IDisposable
         await Failure.AssertAsync(store.ReadAsync("a", 9, Token), "does not respond as", "check");
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Versions_DeletedBasesPileUp_AreFound(string cloud)
     {
@@ -223,7 +223,7 @@ public sealed class CloudFaultTests : IDisposable
         Assert.Contains(cloud == Azure ? "Than\":9}" : "Time\":1", versions.FixFor(TimeSpan.FromDays(8)), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(Azure, 409, "BlobImmutableDueToPolicy")]
     [InlineData(Google, 403, "retentionPolicyNotMet")]
     [InlineData("s3", 409, "ObjectLockedByBucketPolicy")]

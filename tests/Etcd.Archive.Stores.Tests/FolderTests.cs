@@ -28,7 +28,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.Equal([_folder.Combine(ArchiveFolder.Incoming)], Directory.GetFileSystemEntries(_folder.Path));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Create_ByRootInTheMembersFolder_BelongsToTheirUser()
     {
         if (!FileOwner.CanBeSet)
@@ -83,7 +83,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         }
     }));
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Calls_MissingRoot_FailUntilTheFixIsRun()
     {
         using IObjectStore store = ObjectStores.Open(Url + "/not mounted/it's");
@@ -98,7 +98,7 @@ public sealed class FolderTests : StoreContract, IDisposable
     }
 
     /// <summary>Opening a pipe that has no writer blocks, as a call on a dead mount does.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task Read_Hangs_EndsAtTheLimitWithBoundedThreads()
     {
         string pipe = _folder.Combine("pipe");
@@ -112,7 +112,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.InRange(threads, 1, 2 * FolderStore.MostThreads);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Create_DiskFillsUp_LeavesTheReserveAndWorksAgainAfterADelete()
     {
         using var disk = new SmallDisk(_folder.Path, "size=10m");
@@ -123,7 +123,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.True(await store.CreateAsync("a/2", new byte[3 << 19], Token));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Create_NoInodesLeft_SaysThatTheDiskIsFull()
     {
         using var disk = new SmallDisk(_folder.Path, "nr_inodes=3");
@@ -132,7 +132,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Calls_ReadOnlyDisk_ReadAndDoNotWrite()
     {
         using var disk = new SmallDisk(_folder.Path, "size=1m");

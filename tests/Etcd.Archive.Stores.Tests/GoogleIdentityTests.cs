@@ -10,6 +10,7 @@ using static Etcd.TestKit.Fakes.GoogleMock;
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>Google's credential files. The bucket accepts only the token "granted".</summary>
+[SystemTest]
 public sealed class GoogleIdentityTests : IDisposable
 {
     private const string Variable = "GOOGLE_APPLICATION_CREDENTIALS", Scopes = "https://www.googleapis.com/auth/";

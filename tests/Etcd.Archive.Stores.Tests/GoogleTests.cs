@@ -3,6 +3,7 @@ using Etcd.TestKit.Fakes;
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>The contract on a mock of Google Cloud Storage, with the identity of a machine or a pod.</summary>
+[SystemTest]
 public sealed class GoogleTests : BucketContract, IDisposable
 {
     private readonly GoogleMock _google = new();

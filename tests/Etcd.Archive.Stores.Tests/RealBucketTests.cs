@@ -59,6 +59,7 @@ public abstract class RealBucketTests(SharedServer<RealS3> shared, Func<Task<Rea
     }
 }
 
+[SystemTest]
 public sealed class MinioTests(SharedServer<RealS3> shared) : RealBucketTests(shared, static () => RealS3.StartMinioAsync())
 {
     [Fact]
@@ -69,6 +70,7 @@ public sealed class MinioTests(SharedServer<RealS3> shared) : RealBucketTests(sh
     }
 }
 
+[SystemTest]
 public sealed class SeaweedTests(SharedServer<RealS3> shared) : RealBucketTests(shared, RealS3.StartSeaweedAsync)
 {
     /// <summary>It makes each loser wait for about a second.</summary>

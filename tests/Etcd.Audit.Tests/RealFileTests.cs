@@ -50,7 +50,7 @@ public sealed class RealFileTests : IDisposable
         Assert.Equal((0, GroupReads, owner), (new FileInfo(_path).Length, File.GetUnixFileMode(_path), FileOwner.Of(_path)));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void AppendOnlyFile_IsWritten_AndSaysThatItCannotBeRotated()
     {
         Assert.SkipUnless(TrySetAttribute("+a"), "needs root, chattr and a file system with that attribute");

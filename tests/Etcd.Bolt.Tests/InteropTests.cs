@@ -8,6 +8,7 @@ using Etcd.TestKit;
 namespace Etcd.Bolt.Tests;
 
 /// <summary>The Go tools read what we wrote, and we read what they made of it.</summary>
+[SystemTest]
 public sealed class InteropTests
 {
     private const string Set = "v34-mixed";

@@ -18,7 +18,7 @@ public sealed class PackingTests
         return runs;
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Runs))]
     public void RandomTransactions_WithMovingPages_MatchTheTwin(int seed, bool noFreelistSync)
     {

@@ -47,8 +47,8 @@ public sealed class BrowserRun : IAsyncLifetime
             members,
             guarded = guarded[0].Url,
             unusedUrl = $"http://127.0.0.1:{Ports.Next()}",
-            etcdctl = OurProgram.Path("etcdctl"),
-            etcdutl = OurProgram.Path("etcdutl"),
+            etcdctl = OurProgram.Native("etcdctl"),
+            etcdutl = OurProgram.Native("etcdutl"),
         });
         using Process browsing = Process.Start(new ProcessStartInfo(node, [script, setup])
         {

@@ -17,7 +17,7 @@ public sealed class ManagedPageTests
         member.Etcdctl("client", "add", "app", "--prefix=/app/").Succeeded();
         member.Etcdctl("put", "/app/plan", "secret").Succeeded();
         string setup = JsonSerializer.Serialize(
-            new { chromium, members = new[] { new { Url = $"https://{member.Endpoint}" } }, etcdctl = OurProgram.Path("etcdctl") });
+            new { chromium, members = new[] { new { Url = $"https://{member.Endpoint}" } }, etcdctl = OurProgram.Native("etcdctl") });
 
         string[] parts = RealTool.Run(node, [script, setup], directory: folder.Path, limit: TimeSpan.FromMinutes(10))
             .Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);

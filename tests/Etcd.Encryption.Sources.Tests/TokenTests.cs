@@ -5,6 +5,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Encryption.Sources.Tests;
 
+[SystemTest]
 public sealed partial class TokenTests : SourceTests
 {
     private const string Pin = "s3cret";

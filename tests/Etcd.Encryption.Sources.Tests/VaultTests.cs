@@ -11,7 +11,7 @@ public sealed class VaultTests : SourceTests
     private const string Key = "vault:transit/etcd";
 
     /// <summary>One test, because Vault takes seconds to start.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task RealVault_FromSetUpToSeal_WrapsOrSaysWhatIsWrong()
     {
         using RealVault vault = await RealVault.StartAsync(Folder);

@@ -60,7 +60,7 @@ public sealed class ConnectionTests
         Assert.Contains("http /x", await ReadToEndAsync(socket), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task OnePort_SilentConnection_IsClosedAndOthersAreServedMeanwhile()
     {
         await using TestServer server = await TestServer.StartAsync(EchoMethods, new GrpcServerOptions { HeaderTimeout = TimeSpan.FromMilliseconds(300) });

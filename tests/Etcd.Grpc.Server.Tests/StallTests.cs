@@ -18,7 +18,7 @@ public sealed class StallTests
         new("test.Echo", "Stream", MethodKind.BidiStreaming, TestServer.EchoStreamAsync),
     ];
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task ManyStalledConnections_HealthyClient_IsServed()
     {
         await using TestServer server = await TestServer.StartAsync(Methods, new GrpcServerOptions { HeaderTimeout = TimeSpan.FromSeconds(2) });

@@ -32,7 +32,7 @@ public sealed class AddressTests
     public void ListenUrl_Spelling_BindsItsAddress(string url, string address) =>
         Assert.Equal(address, ListenAddress.Of(new Uri(url)).ToString());
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("0.0.0.0")]
     [InlineData("[::]")]
     public async Task Gateway_OnAWildcard_ServesBothFamilies(string host)
@@ -44,7 +44,7 @@ public sealed class AddressTests
         await ConnectByBothFamiliesAsync(port);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("0.0.0.0")]
     [InlineData("")]
     public async Task GrpcProxy_OnAWildcard_ServesBothFamilies(string host)
@@ -59,7 +59,7 @@ public sealed class AddressTests
         await ConnectByBothFamiliesAsync(metrics);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void Wildcard_BesideAnIPv6AddressOnItsPort_LeavesIPv6ToThat()
     {
         RealTool.RequirePrivateNetwork();

@@ -6,6 +6,7 @@ using Etcd.TestKit;
 namespace Etcd.Hosting.Tests;
 
 /// <summary>A member that is alone of three: it answers what is asked of itself, from the first second.</summary>
+[SystemTest]
 public sealed class EarlyAnswerTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -63,7 +63,7 @@ public sealed class EffectTests : IDisposable
     }
 
     /// <summary>Three megabytes come and go; the next start with the flag gives them back to the disk. Every call counts as slow here.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task DefragThresholdAndSlowCalls_AreHeeded()
     {
         string value = new('x', 1_000_000);

@@ -14,7 +14,7 @@ public sealed class FlagReferenceTests
     }
 
     /// <summary>Whatever a real server's help names, this one takes.</summary>
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("3.4")]
     [InlineData("3.5")]
     public void Table_FlagsOfARealServer_AreAllThere(string release)

@@ -29,7 +29,7 @@ public sealed class HealthTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("key", null, "encryption", "could not start again: its encryption key is missing, wrong or out of reach")]
     [InlineData("key", "ffeeddccbbaa99887766554433221100ffeeddccbbaa99887766554433221100", "encryption", "wrong encryption key")]
     [InlineData("etcd.yaml", null, "start", "could not start again: something that its settings name is missing or invalid")]
@@ -51,7 +51,7 @@ public sealed class HealthTests : IDisposable
         await AssertErrorAsync(server, check, expected);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("data/member/snap")]
     [InlineData("data/member/wal")]
     public async Task Folder_ReplacedByACopy_IsAnError(string name)

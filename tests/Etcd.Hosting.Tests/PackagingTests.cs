@@ -37,7 +37,7 @@ public sealed class PackagingTests
     }
 
     /// <summary>systemd itself reads the unit.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public void Unit_Systemd_FindsNoFault()
     {
         string analyze = RealTool.Require("systemd-analyze", "systemd");

@@ -41,7 +41,7 @@ public sealed class RotatingFileTests : IDisposable
         Assert.Equal(["etcd-2026-01-02T00-00-00.000.log", "etcd-2026-01-03T00-00-00.000.log", "etcd.log"], Files());
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(false)]
     [InlineData(true)]
     public void Write_FullFile_PassesItsRightsOn(bool compress)

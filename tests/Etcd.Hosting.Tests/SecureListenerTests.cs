@@ -100,7 +100,7 @@ public sealed class SecureListenerTests : IDisposable
 
     /// <summary>docs/formats/peer.md#common-name-as-user: with --client-cert-auth the common name is the user; a CA alone only opens the
     /// door.</summary>
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(true)]
     [InlineData(false)]
     public async Task CommonName_WithAuthOn_IsTheUserOnlyWithClientCertAuth(bool namesUsers)
@@ -127,7 +127,7 @@ public sealed class SecureListenerTests : IDisposable
     }
 
     /// <summary>Our own client says what a Go client says when the server hangs up on it.</summary>
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(SslProtocols.Tls13, "error reading server preface: remote error: tls: certificate required")]
     [InlineData(SslProtocols.Tls12, "transport: authentication handshake failed: remote error: tls: handshake failure")]
     public async Task MutualTls_OurClientWithoutCertificate_HearsWhy(SslProtocols protocols, string text)

@@ -10,6 +10,7 @@ using Etcd.TestKit;
 namespace Etcd.Hosting.Tests;
 
 /// <summary>Traces arrive at a collector that speaks OTLP.</summary>
+[SystemTest]
 public sealed class TracingTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -6,6 +6,7 @@ namespace Etcd.Tls.Tests;
 
 /// <summary>What a refused client sees on the wire, asked of OpenSSL's client. The numbers are those of a real etcd 3.5.30 for the same
 /// certificates.</summary>
+[SystemTest]
 public sealed partial class AlertTests : IDisposable
 {
     private readonly TestPki _pki = new();

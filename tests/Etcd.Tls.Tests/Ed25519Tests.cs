@@ -7,6 +7,7 @@ using Etcd.Tls.Tests.Support;
 namespace Etcd.Tls.Tests;
 
 /// <summary>Files from openssl: a root, an intermediate, and a certificate that both sides show.</summary>
+[SystemTest]
 public sealed class Ed25519Tests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -5,6 +5,7 @@ namespace Etcdutl.Tests;
 
 /// <summary>The contents of the copy are tested with etcdctl's old <c>backup</c>, which uses the same code.</summary>
 [Collection(Tool.Servers)]
+[SystemTest]
 public sealed class BackupTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

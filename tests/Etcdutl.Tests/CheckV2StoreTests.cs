@@ -17,7 +17,7 @@ public sealed class CheckV2StoreTests : IDisposable
             new ToolResult(0, "No custom content found in both v2store and WAL records.\n", ""),
             await Tool.RunAsync("check", "v2store", "--data-dir", Golden.Unpack(set, _folder.Path)));
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("1000", "detected custom v2 content in WAL records")]
     [InlineData("5", "detected custom v2 content in both v2store and WAL records")]
     public async Task Check_MemberWithV2Keys_SaysWhereTheyAre(string snapshotCount, string complaint)

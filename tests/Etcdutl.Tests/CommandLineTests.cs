@@ -7,7 +7,7 @@ public sealed class CommandLineTests
     // 3.7's, which 3.5 does not have.
     private static readonly string[] s_newFlags = ["--encryption-key string", "--timeout duration"];
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("snapshot")]
     [InlineData("snapshot --help")]
     [InlineData("help snapshot")]
@@ -67,7 +67,7 @@ public sealed class CommandLineTests
         Assert.Equal(new ToolResult(0, Expected, ""), await Tool.RunAsync(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("defrag", "required flag(s) \"data-dir\" not set")]
     [InlineData("backup", "required flag(s) \"backup-dir\", \"data-dir\" not set")]
     [InlineData("snapshot status --foo", "unknown flag: --foo")]

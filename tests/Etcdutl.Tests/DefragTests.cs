@@ -26,7 +26,7 @@ public sealed class DefragTests : IDisposable
         Assert.Equal(["0000000000000002-0000000000000033.snap", "db"], Directory.GetFiles(Path.GetDirectoryName(path)!).Select(Path.GetFileName).Order());
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("defrag")]
     [InlineData("migrate", "--target-version", "3.6")]
     public async Task Command_OnARunningMember_SaysWhoHoldsTheLock(params string[] command)

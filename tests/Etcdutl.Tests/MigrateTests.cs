@@ -60,7 +60,7 @@ public sealed class MigrateTests : IDisposable
     }
 
     /// <summary>The layout is right, but the older server does not start. The command warns about it.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task Migrate_BelowTheClustersVersion_WarnsOfWhatTheOlderServerDoes()
     {
         string data = Golden.Unpack("v37-mixed", _folder.Path);

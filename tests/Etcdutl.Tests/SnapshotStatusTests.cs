@@ -8,7 +8,7 @@ public sealed class SnapshotStatusTests : IDisposable
     private readonly TempDirectory _folder = new();
 
     /// <summary>The numbers are those of tests/Golden/README.md; the number of keys is what the server had, as in etcdutl from 3.6 on.</summary>
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("v34-mixed", 2150623499, 69, 65536, "")]
     [InlineData("v35-mixed", 2340937358, 69, 65536, "")]
     [InlineData("v35-tree", 2924636200, 33, 696320, "")]
@@ -42,7 +42,7 @@ public sealed class SnapshotStatusTests : IDisposable
     public async Task Status_EachFormat_LooksAsGos(string set, string format, string expected) =>
         Assert.Equal(new ToolResult(0, expected, ""), await Tool.RunAsync("snapshot", "status", Tool.Snapshot(_folder, set), "-w", format));
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("protobuf", "protobuf not supported as output format")]
     [InlineData("bogus", "unsupported output format")]
     public async Task Status_OtherFormat_IsRefusedAsByGo(string format, string complaint)
@@ -53,7 +53,7 @@ public sealed class SnapshotStatusTests : IDisposable
         Assert.Equal(new ToolResult(4, "", $"Error: {complaint}\n"), Tool.RunReal(command));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Status_MissingFile_IsRefusedAsByGo()
     {
         string missing = _folder.Combine("missing");

@@ -1,6 +1,5 @@
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop;
 
@@ -28,7 +27,7 @@ public sealed class ArchiveTests
         await WaitForAsync(ours, "\"msg\":\"proved the archive\",\"revision\":3");
         Assert.NotSame(ours, cluster.Leader());
 
-        RealTool.Run(OurProgram.Path("etcdutl"), ["archive", "export", url, snapshot]).Succeeded();
+        RealTool.Run(OurProgram.Native("etcdutl"), ["archive", "export", url, snapshot]).Succeeded();
         string peer = $"http://127.0.0.1:{Ports.Next()}", data = folder.Combine("restored");
         first.Ctl.Run(
             "snapshot", "restore", snapshot, "--data-dir", data, "--initial-cluster", $"default={peer}", "--initial-advertise-peer-urls", peer);

@@ -1,6 +1,5 @@
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop;
 
@@ -20,7 +19,7 @@ public sealed class DowngradeTests
         member.Ctl.Run("put", "k", "v");
         await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{from}.0\"");
 
-        RealTool.Run(OurProgram.Path("etcdctl"), [$"--endpoints={member.Endpoint}", "downgrade", "enable", target]).Succeeded();
+        RealTool.Run(OurProgram.Native("etcdctl"), [$"--endpoints={member.Endpoint}", "downgrade", "enable", target]).Succeeded();
 
         await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{target}.0\",\"storage\":\"{storage}\"");
         foreach (string program in (string[])[EtcdProgram.Ours, target == "3.4" ? EtcdProgram.Debian() : go35, go35])

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop;
 
@@ -133,7 +132,7 @@ public sealed class MixedVerdictTests
         {
             // A cluster that has just started is not idle until its leader has set the version.
             IEnumerable<ToolResult> looks = Enumerable.Range(0, 10).Select(_ => RealTool.Run(
-                OurProgram.Path("etcdctl"), [$"--endpoints={cluster.Members[0].Endpoint}", "--command-timeout=1m", .. command]));
+                OurProgram.Native("etcdctl"), [$"--endpoints={cluster.Members[0].Endpoint}", "--command-timeout=1m", .. command]));
             Assert.Contains(looks, static said => said.Output.Contains("the members have different data", StringComparison.Ordinal));
         }
     }

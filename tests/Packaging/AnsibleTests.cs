@@ -2,6 +2,7 @@ using Etcd.TestKit;
 
 namespace Packaging;
 
+[Trait("Kind", "Trial")]
 public sealed class AnsibleTests
 {
     [Fact(Explicit = true)]

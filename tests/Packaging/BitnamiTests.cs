@@ -57,7 +57,7 @@ public sealed class BitnamiTests : IDisposable
     public async Task Pod_ThatWaitsForTheOthers_IsAliveAndNotReady()
     {
         string metrics = $"https://127.0.0.1:{Ports.Next()}", pair = _servers.File("pki/a/ssl/server");
-        RealTool.Run(OurProgram.Path("etcdctl"), ["pki", "up", "--members=a=127.0.0.1", "--out", _servers.File("pki")]).Succeeded();
+        RealTool.Run(OurProgram.Native("etcdctl"), ["pki", "up", "--members=a=127.0.0.1", "--out", _servers.File("pki")]).Succeeded();
         string[] settings = [$"ETCD_LISTEN_METRICS_URLS={metrics}", $"ETCD_CERT_FILE={pair}.pem", $"ETCD_KEY_FILE={pair}-key.pem"];
         Start(Script("run.sh"), 1, replicas: 3, more: settings);
 
@@ -76,7 +76,7 @@ public sealed class BitnamiTests : IDisposable
     public async Task Pod_WithPeerTlsSwitchedOn_IsNotReadyUntilItsPeersReachIt()
     {
         string[] settings = [.. s_withoutPassword, "ETCD_PEER_AUTO_TLS=true"];
-        ServerProcess[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(OurProgram.Path("etcd"), pod, replicas: 3, more: settings))];
+        ServerProcess[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(OurProgram.Native("etcd"), pod, replicas: 3, more: settings))];
         await UntilAsync(2, "put", "a", "b");
         pods[2].Kill();
         IEnumerable<string> secure = Variables(2, replicas: 3).Where(each => each.Contains($":{_peers[2]}", StringComparison.Ordinal))
@@ -246,7 +246,7 @@ public sealed class BitnamiTests : IDisposable
 
     private string Script(string name) =>
         File.Exists(_servers.File(name)) ? _servers.File(name)
-            : File.CreateSymbolicLink(_servers.File(name), OurProgram.Path("etcd")).FullName;
+            : File.CreateSymbolicLink(_servers.File(name), OurProgram.Native("etcd")).FullName;
 
     private string[] Variables(int pod, int replicas) =>
     [
@@ -268,7 +268,7 @@ public sealed class BitnamiTests : IDisposable
         Servers.WaitAsync(() => Task.FromResult(Run("healthcheck.sh", pod).ExitCode == 0), $"etcd-{pod} is ready");
 
     private ToolResult Etcdctl(int pod, params string[] words) =>
-        RealTool.Run(OurProgram.Path("etcdctl"), [$"--endpoints=127.0.0.1:{_clients[pod]}", .. words]);
+        RealTool.Run(OurProgram.Native("etcdctl"), [$"--endpoints=127.0.0.1:{_clients[pod]}", .. words]);
 
     private async Task<string> UntilAsync(int pod, params string[] words)
     {

@@ -38,7 +38,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
 
         // It gets as far as asking for Kubernetes, which is the first step after the flags.
         var outside = new Dictionary<string, string> { ["KUBERNETES_SERVICE_HOST"] = "" };
-        ToolResult start = RealTool.Run(OurProgram.Path("etcd"), flags, environment: outside);
+        ToolResult start = RealTool.Run(OurProgram.Native("etcd"), flags, environment: outside);
 
         Assert.Contains("--statefulset needs the Kubernetes API", start.Error, StringComparison.Ordinal);
     }

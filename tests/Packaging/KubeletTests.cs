@@ -4,6 +4,7 @@ using Etcd.TestKit;
 namespace Packaging;
 
 /// <summary>The trials in packaging/kubernetes-trials/, each on a real Kubernetes node of its own.</summary>
+[Trait("Kind", "Trial")]
 public sealed partial class KubeletTests(TempDirectory packages) : IClassFixture<TempDirectory>
 {
     public static TheoryData<string> Trials =>

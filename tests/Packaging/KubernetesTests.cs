@@ -17,7 +17,7 @@ public sealed partial class KubernetesTests : IDisposable
         string keys = MakeCertificates("node=127.0.0.1") + "/node/ssl";
         int client = Ports.Next(), peer = Ports.Next(), metrics = Ports.Next();
         _servers.Start(
-            OurProgram.Path("etcd"), $"--advertise-client-urls=https://127.0.0.1:{client}", $"--cert-file={keys}/server.pem", "--client-cert-auth=true", $"--data-dir={_servers.File("data")}",
+            OurProgram.Native("etcd"), $"--advertise-client-urls=https://127.0.0.1:{client}", $"--cert-file={keys}/server.pem", "--client-cert-auth=true", $"--data-dir={_servers.File("data")}",
             check, progress, $"--initial-advertise-peer-urls=https://127.0.0.1:{peer}", $"--initial-cluster=node=https://127.0.0.1:{peer}", $"--key-file={keys}/server-key.pem",
             $"--listen-client-urls=https://127.0.0.1:{client},https://127.0.0.2:{client}", $"--listen-metrics-urls=http://127.0.0.1:{metrics}", $"--listen-peer-urls=https://127.0.0.1:{peer}",
             "--name=node", $"--peer-cert-file={keys}/peer.pem", "--peer-client-cert-auth=true", $"--peer-key-file={keys}/peer-key.pem", $"--peer-trusted-ca-file={keys}/ca.pem",
@@ -53,7 +53,7 @@ public sealed partial class KubernetesTests : IDisposable
         string scheme = flags[0].StartsWith("--cert-file", StringComparison.Ordinal) ? "https" : "http";
         (string client, string peer) = ($"{scheme}://127.0.0.1:{Ports.Next()}", $"http://127.0.0.1:{Ports.Next()}");
         string metrics = $"http://127.0.0.1:{Ports.Next()}";
-        _servers.Start(OurProgram.Path("etcd"),
+        _servers.Start(OurProgram.Native("etcd"),
         [
             "--statefulset", "--name=etcd-0", $"--data-dir={_servers.File(folder)}", $"--initial-cluster=etcd-0={peer}",
             $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--listen-client-urls={client}",
@@ -71,7 +71,7 @@ public sealed partial class KubernetesTests : IDisposable
         return _servers.File("secure");
     }
 
-    private static string Etcdctl(params string[] arguments) => RealTool.Run(OurProgram.Path("etcdctl"), arguments).Succeeded().Output;
+    private static string Etcdctl(params string[] arguments) => RealTool.Run(OurProgram.Native("etcdctl"), arguments).Succeeded().Output;
 
     /// <summary>The first list under <c>args:</c>.</summary>
     private static string[] Arguments(string manifest) => [.. Argument().Matches(ArgumentList().Match(manifest).Value).Select(static match => match.Groups["value"].Value)];

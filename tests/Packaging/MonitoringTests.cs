@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
@@ -37,7 +36,7 @@ public sealed partial class MonitoringTests : IDisposable
         for (int index = 0; index < clients.Length; index++)
         {
             string client = $"http://127.0.0.1:{clients[index]}", peer = $"http://127.0.0.1:{peers[index]}";
-            members[index] = _servers.Start(OurProgram.Path("etcd"), "--name", $"m{index}", "--data-dir", _servers.File($"m{index}"), "--listen-client-urls", client, "--advertise-client-urls", client,
+            members[index] = _servers.Start(OurProgram.Native("etcd"), "--name", $"m{index}", "--data-dir", _servers.File($"m{index}"), "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-level", "error",
                 "--audit-log-path", _servers.File($"audit{index}.log"), "--encryption-key", $"file:{_servers.File("key")}",
                 "--archive-url", $"file://{Directory.CreateDirectory(_servers.File("archive")).FullName}");

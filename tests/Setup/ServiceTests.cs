@@ -81,7 +81,7 @@ public sealed class ServiceTests
         only_its_key_passes; kill $member; wait; only_its_key_passes
         """);
 
-    private static void Run(string script) => ScratchMachine.Run(Path.GetDirectoryName(OurProgram.Path("etcd"))!, $$"""
+    private static void Run(string script) => ScratchMachine.Run(Path.GetDirectoryName(OurProgram.Native("etcd"))!, $$"""
         cat >/lib/systemd/system/etcd.service <<'END'
         {{File.ReadAllText(Path.Combine(Golden.Root, "../../packaging/etcd.service"))}}
         END

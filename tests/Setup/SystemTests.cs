@@ -35,7 +35,7 @@ public sealed class SystemTests
         Directory.CreateDirectory(site.PathOf("bin"));
         foreach (string name in new[] { "etcd", "etcdctl", "etcdutl" })
         {
-            string script = $"#!/bin/sh\nexec {loader} --library-path {glibc}:$LD_LIBRARY_PATH {OurProgram.Path(name)} \"$@\"\n";
+            string script = $"#!/bin/sh\nexec {loader} --library-path {glibc}:$LD_LIBRARY_PATH {OurProgram.Native(name)} \"$@\"\n";
             File.WriteAllText(site.PathOf($"bin/{name}"), script);
         }
         await site.RunAsync("chmod +x bin/*");

@@ -1,5 +1,4 @@
 using Etcd.Simulation.Runs;
-using Etcd.TestKit;
 
 namespace Etcd.Simulation.Tests;
 
@@ -8,7 +7,7 @@ public sealed class LeaderChangeTests
     [Fact]
     public void HealthyCluster_LeaderAfterLeaderGoes_NoRequestFails()
     {
-        string findings = string.Join('\n', Enumerable.Range(1, TestSize.IsLong ? 500 : 20).SelectMany(static seed =>
+        string findings = string.Join('\n', Enumerable.Range(1, Tier.IsLong ? 500 : 20).SelectMany(static seed =>
             new LeaderChangeRun((ulong)seed, text: null).Run().Select(finding => $"seed {seed}: {finding}")));
         Assert.True(findings.Length == 0, findings);
     }

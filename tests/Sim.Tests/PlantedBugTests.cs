@@ -12,7 +12,7 @@ public sealed class PlantedBugTests
     /// <summary>A bug may break another promise first, but not in most of the seeds that reach it.</summary>
     private const int MostOtherFindings = 4;
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(nameof(PlantedBug.IndexApartFromEffects), 3, "divergence", Explicit = true)]
     [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3, "local read went back")]
     [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3, "member stopped")]

@@ -5,7 +5,7 @@ namespace Etcd.Simulation.Tests;
 
 public sealed class ReplayTests
 {
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(7)]
     [InlineData(13)] // A managed cluster, whose keys differ between the runs.
     public void Run_SameSeedTwice_LeavesTheSameTrace(int seed)

@@ -16,7 +16,7 @@ public sealed class FileSystemTests
     private static readonly string s_value = new('v', ValueBytes);
 
     /// <summary>A container's file system runs in CI, and all of them in the long tests.</summary>
-    public static TheoryData<string> Kinds => TestSize.IsLong ? ["overlay", "tmpfs", "ext4", "xfs", "btrfs", "fuse"] : ["overlay"];
+    public static TheoryData<string> Kinds => Tier.IsLong ? ["overlay", "tmpfs", "ext4", "xfs", "btrfs", "fuse"] : ["overlay"];
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -32,7 +32,7 @@ public sealed class FileSystemTests
         await AssertKeysAfterAKillAsync(member);
 
         using var restored = new EtcdProcess(EtcdProgram.Ours, volume.Combine("restored"));
-        RealTool.Run(OurProgram.Path("etcdutl"), ["snapshot", "restore", volume.Combine("saved.db"), "--data-dir", restored.DataDirectory])
+        RealTool.Run(OurProgram.Native("etcdutl"), ["snapshot", "restore", volume.Combine("saved.db"), "--data-dir", restored.DataDirectory])
             .Succeeded();
         restored.Start();
         await AssertKeysAsync(restored);
@@ -54,7 +54,7 @@ public sealed class FileSystemTests
         using var member = new EtcdProcess(EtcdProgram.Ours, plain.DataDirectory, "default", $"--encryption-key=file:{key}");
         member.Start();
         await DownloadAroundAsync(member, volume.Combine("saved.db"), () =>
-            RealTool.Run(OurProgram.Path("etcdctl"), ["--endpoints", member.Endpoint, "encryption", "rotate"]).Succeeded());
+            RealTool.Run(OurProgram.Native("etcdctl"), ["--endpoints", member.Endpoint, "encryption", "rotate"]).Succeeded());
         await AssertKeysAfterAKillAsync(member);
         Assert.Equal(1, RealTool.Run("/bin/grep", ["-rqF", s_value[..64], member.DataDirectory]).ExitCode);
     }

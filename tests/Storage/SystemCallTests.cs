@@ -35,7 +35,7 @@ public sealed class SystemCallTests : IDisposable
     {
         using var member = EtcdProcess.StartNew(_folder);
         string saved = _folder.Combine("saved.db");
-        string etcdctl = Wrap(OurProgram.Path("etcdctl"), "fsync", "EIO", saved + ".part");
+        string etcdctl = Wrap(OurProgram.Native("etcdctl"), "fsync", "EIO", saved + ".part");
         ToolResult result = RealTool.Run(etcdctl, ["--endpoints", member.Endpoint, "snapshot", "save", saved]);
         Assert.NotEqual(0, result.ExitCode);
         Assert.False(File.Exists(saved));

@@ -7,7 +7,7 @@ public static class EtcdProgram
     private const string Override = "ETCD_UNDER_TEST";
 
     /// <summary>Our server.</summary>
-    public static string Ours { get; } = IsOverridden ? Environment.GetEnvironmentVariable(Override)! : OurProgram.Path("etcd");
+    public static string Ours => IsOverridden ? Environment.GetEnvironmentVariable(Override)! : OurProgram.Native("etcd");
 
     /// <summary>Debian's etcd; skips the test where it is not installed.</summary>
     public static string Debian() => RealTool.Require("etcd", "etcd-server");

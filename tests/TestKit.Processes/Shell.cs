@@ -71,10 +71,8 @@ public sealed class Shell(string folder, IReadOnlyDictionary<string, string> var
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
         start.Environment["HOME"] = start.Environment["TMPDIR"] = folder;
-        // Otherwise the shell would find Debian's program of that name.
-        Assert.All(s_programs.Select(OurProgram.Path), static path => Assert.True(File.Exists(path), $"{path} is not built"));
         start.Environment["PATH"] = variables.GetValueOrDefault("PATH")
-            ?? string.Join(':', s_programs.Select(static name => Path.GetDirectoryName(OurProgram.Path(name)))) + ":/usr/bin:/bin";
+            ?? string.Join(':', s_programs.Select(static name => Path.GetDirectoryName(OurProgram.Native(name)))) + ":/usr/bin:/bin";
         return Process.Start(start)!;
     }
 }

@@ -14,9 +14,9 @@ public sealed class InitializedMember : IDisposable
         int port = Ports.Next();
         Endpoint = $"127.0.0.1:{port}";
         string[] ports = [$"--client-port={port}", $"--peer-port={Ports.Next()}"];
-        RealTool.Run(OurProgram.Path("etcd"), ["init", "--name=a", "--address=127.0.0.1", $"--dir={folder.Combine("a")}", .. ports])
+        RealTool.Run(OurProgram.Native("etcd"), ["init", "--name=a", "--address=127.0.0.1", $"--dir={folder.Combine("a")}", .. ports])
             .Succeeded();
-        string[] server = [.. SystemCallFilter.OfUnit, OurProgram.Path("etcd"), "--config-file", folder.Combine("a/etcd.yaml")];
+        string[] server = [.. SystemCallFilter.OfUnit, OurProgram.Native("etcd"), "--config-file", folder.Combine("a/etcd.yaml")];
         _process = Process.Start("/bin/sh", ["-c", "exec \"$@\" 2>\"$0\"", folder.Combine("a.log"), .. server]);
     }
 
@@ -26,7 +26,7 @@ public sealed class InitializedMember : IDisposable
     /// <summary>Runs etcdctl as root, in the folder. It waits for the member's start.</summary>
     public ToolResult Etcdctl(params string[] command) => RealTool.Run(
         "/bin/sh",
-        ["-c", ". a/etcdctl.env && exec \"$0\" --dial-timeout=60s --command-timeout=60s \"$@\"", OurProgram.Path("etcdctl"), .. command],
+        ["-c", ". a/etcdctl.env && exec \"$0\" --dial-timeout=60s --command-timeout=60s \"$@\"", OurProgram.Native("etcdctl"), .. command],
         directory: _folder.Path,
         limit: TimeSpan.FromMinutes(3));
 

@@ -2,24 +2,33 @@ using System.Diagnostics;
 
 namespace Etcd.TestKit;
 
-/// <summary>Our own programs, for tests that run them as processes.</summary>
+/// <summary>Our own programs, for tests that run them as processes. A test names the kind, and never gets another one instead.</summary>
 public static class OurProgram
 {
-    /// <summary>A folder with published programs. <c>./dev test</c> sets it when it runs all tests, because the published server is what people run, and because it
-    /// starts in a twentieth of the time: most of these tests start several.</summary>
-    private const string Published = "ETCD_PUBLISHED_PROGRAMS";
+    private static readonly string s_repository = Path.GetFullPath(Path.Combine(Golden.Root, "..", ".."));
+    private static readonly string s_withFailPoints = Path.Combine(s_repository, "out/tests-failpoints/etcd");
 
-    /// <summary>The published program if there is one, else the one that was built beside the running tests in the same configuration.</summary>
-    /// <param name="name">Such as <c>etcd</c> or <c>etcdctl</c>.</param>
-    public static string Path(string name) => FindPublished(name) ?? Built(name, "bin");
+    /// <summary>The server with fail points, as ReadyToRun code.</summary>
+    public static string WithFailPoints => Require(s_withFailPoints);
 
-    /// <summary>How to start the server under the unit's filter of system calls.</summary>
-    public static ProcessStartInfo Server(params IEnumerable<string> arguments) => StartInfo(Path("etcd"), arguments);
+    /// <summary>The program as machine code, which is what people run. With <c>ETCD_TEST_JIT=1</c> it is the ordinary build.</summary>
+    /// <param name="name"><c>etcd</c>, <c>etcdctl</c> or <c>etcdutl</c>. The test's project file must refer to it.</param>
+    public static string Native(string name) => Require(NativePath(name));
 
-    /// <summary>How to start any program. If it is our server, it gets the unit's filter of system calls.</summary>
+    /// <summary>The ordinary build, in the configuration of the running tests.</summary>
+    public static string Jit(string name) => Require(JitPath(name));
+
+    /// <summary>The program of the release under test; null unless <c>ETCD_PUBLISHED_PROGRAMS</c> names its folder.</summary>
+    public static string? FindPublished(string name) =>
+        Environment.GetEnvironmentVariable("ETCD_PUBLISHED_PROGRAMS") is { Length: > 0 } folder ? Path.Combine(folder, name) : null;
+
+    /// <summary>How to start the native server under the unit's filter of system calls.</summary>
+    public static ProcessStartInfo Server(params IEnumerable<string> arguments) => StartInfo(Native("etcd"), arguments);
+
+    /// <summary>How to start any program, without this machine's <c>ETCD…</c> variables. Our server gets the unit's filter.</summary>
     public static ProcessStartInfo StartInfo(string program, params IEnumerable<string> arguments)
     {
-        ProcessStartInfo start = program == FindPublished("etcd") || program == Built("etcd", "bin")
+        ProcessStartInfo start = IsServer(program)
             ? new("/usr/bin/env", [.. SystemCallFilter.OfUnit, program, .. arguments])
             : new(program, arguments);
         foreach (string inherited in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
@@ -27,18 +36,21 @@ public static class OurProgram
         return start;
     }
 
-    /// <summary>The published program, or null if the tests were given none of that name.</summary>
-    public static string? FindPublished(string name) =>
-        Environment.GetEnvironmentVariable(Published) is { Length: > 0 } folder && System.IO.Path.Combine(folder, name) is var path && File.Exists(path) ? path : null;
+    public static bool IsServer(string program) => program == NativePath("etcd") || program == s_withFailPoints;
 
-    /// <param name="output">The build's output folder below the program's project.</param>
-    public static string Built(string name, string output)
+    private static string NativePath(string name) => FindPublished(name)
+        ?? (Environment.GetEnvironmentVariable("ETCD_TEST_JIT") == "1" ? JitPath(name) : Path.Combine(s_repository, "out/tests", name));
+
+    private static string JitPath(string name)
     {
         // tests/<project>/bin/<configuration>/<framework>/
-        string framework = AppContext.BaseDirectory.TrimEnd('/');
-        string configuration = System.IO.Path.GetDirectoryName(framework)!;
-        string repository = System.IO.Path.GetFullPath(System.IO.Path.Combine(Golden.Root, "..", ".."));
-        return System.IO.Path.Combine(
-            repository, "apps", name, output, System.IO.Path.GetFileName(configuration), System.IO.Path.GetFileName(framework), name);
+        var framework = new DirectoryInfo(AppContext.BaseDirectory);
+        return Path.Combine(s_repository, "apps", name, "bin", framework.Parent!.Name, framework.Name, name);
+    }
+
+    private static string Require(string path)
+    {
+        Tier.RequireSystem(path);
+        return File.Exists(path) ? path : throw RealTool.Missing($"{path} is not built; ./dev test with this test's name builds it");
     }
 }

@@ -1,15 +1,13 @@
 using System.Diagnostics;
 using System.Net.NetworkInformation;
 using System.Text;
+using Xunit.Sdk;
 
 namespace Etcd.TestKit;
 
 /// <summary>Programs of other makers that tests compare ours with.</summary>
 public static class RealTool
 {
-    // xunit takes an exception whose message begins so for a skipped test; TestKit itself does not depend on xunit.
-    private const string SkipToken = "$XunitDynamicSkip$";
-
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     /// <summary>The path of a program. A test that needs one that is missing is skipped; where <c>CI=true</c>, it fails.</summary>
@@ -17,6 +15,7 @@ public static class RealTool
     /// <param name="package">The Debian package that has it.</param>
     public static string Require(string name, string package)
     {
+        Tier.RequireSystem(name);
         foreach (string folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'))
         {
             string path = Path.Combine(folder, name);
@@ -56,6 +55,7 @@ public static class RealTool
     /// <summary>For a test that runs programs as other users. The root of a user namespace cannot do that.</summary>
     public static void RequireRoot()
     {
+        Tier.RequireSystem("root");
         if (!Environment.IsPrivilegedProcess || File.ReadAllText("/proc/self/setgroups").Trim() == "deny")
             throw Missing("this test needs root");
     }
@@ -63,6 +63,7 @@ public static class RealTool
     /// <summary>For a test that listens on a wildcard address: it runs only where no other machine can connect.</summary>
     public static void RequirePrivateNetwork()
     {
+        Tier.RequireSystem("a private network");
         if (NetworkInterface.GetAllNetworkInterfaces().Any(static one =>
             one.NetworkInterfaceType != NetworkInterfaceType.Loopback && one.GetIPProperties().UnicastAddresses.Count > 0))
         {
@@ -72,6 +73,7 @@ public static class RealTool
 
     private static string? FindPeer(string file)
     {
+        Tier.RequireSystem(file);
         for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
         {
             string path = Path.Combine(folder.FullName, ".peers", file);
@@ -81,8 +83,8 @@ public static class RealTool
         return null;
     }
 
-    private static InvalidOperationException Missing(string message) =>
-        new(Environment.GetEnvironmentVariable("CI") == "true" ? message : SkipToken + message);
+    internal static Exception Missing(string message) =>
+        Environment.GetEnvironmentVariable("CI") == "true" ? new InvalidOperationException(message) : SkipException.ForSkip(message);
 
     /// <summary>Runs a program to its end.</summary>
     /// <param name="path">The program.</param>
@@ -99,6 +101,7 @@ public static class RealTool
         IReadOnlyDictionary<string, string>? environment = null,
         TimeSpan? limit = null)
     {
+        Tier.RequireSystem(path);
         var start = new ProcessStartInfo(path, arguments)
         {
             UseShellExecute = false,

@@ -7,5 +7,5 @@ internal sealed record Programs(string Etcd, string Etcdutl)
 {
     public static Programs Go => new(RealTool.RequireEtcd35("etcd"), RealTool.RequireEtcd35("etcdutl"));
 
-    public static Programs Ours => new(OurProgram.Path("etcd"), OurProgram.Path("etcdutl"));
+    public static Programs Ours => new(OurProgram.Native("etcd"), OurProgram.Native("etcdutl"));
 }

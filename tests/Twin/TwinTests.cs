@@ -57,7 +57,7 @@ public static class TwinTests
     public sealed class Combinations
     {
         public static TheoryData<string> Seeded =>
-            Named(Enumerable.Range(Number("ETCD_TWIN_SEED", 1), Number("ETCD_TWIN_SITUATIONS", TestSize.IsLong ? 10 : 2))
+            Named(Enumerable.Range(Number("ETCD_TWIN_SEED", 1), Number("ETCD_TWIN_SITUATIONS", Tier.IsLong ? 10 : 2))
                 .Select(Situation.Generate));
 
         [Theory]

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Etcd.TestKit;
 
 namespace Crash.Faults;
 
@@ -11,7 +10,7 @@ internal static class RunLength
 
     /// <summary><c>ETCD_CRASH_MINUTES</c>: how long the cluster suffers faults of all kinds; 0: until each kind has happened.
     /// <c>./dev test --long</c> makes it two minutes.</summary>
-    public static TimeSpan Soak { get; } = TimeSpan.FromMinutes(Read("ETCD_CRASH_MINUTES", TestSize.IsLong ? 2 : 0));
+    public static TimeSpan Soak { get; } = TimeSpan.FromMinutes(Read("ETCD_CRASH_MINUTES", Tier.IsLong ? 2 : 0));
 
     /// <summary><c>ETCD_CRASH_SEED</c>: which faults, in which order.</summary>
     public static int Seed { get; } = Read("ETCD_CRASH_SEED", 1);

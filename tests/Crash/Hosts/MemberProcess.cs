@@ -56,7 +56,7 @@ internal sealed class MemberProcess(int host, TestNetwork network, string dataDi
         string clients = $"http://{Endpoint}";
         ProcessStartInfo start = OurProgram.StartInfo("/usr/bin/env", [
             "ip", "netns", "exec", network.Namespace(host),
-            .. program == Programs.Ours || program == Programs.OursWithFailPoints ? SystemCallFilter.OfUnit : [], program,
+            .. OurProgram.IsServer(program) ? SystemCallFilter.OfUnit : [], program,
             "--name", Name, "--data-dir", dataDirectory, "--listen-client-urls", clients, "--advertise-client-urls", clients,
             "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, "--initial-cluster", initialCluster,
             "--logger", "zap", "--log-level", "warn",

@@ -8,8 +8,5 @@ internal static class Programs
     /// <summary>Set to the path of another server, it takes the place of ours: a checker that complains about Debian's etcd is wrong.</summary>
     private const string Override = "ETCD_UNDER_TEST";
 
-    public static string Ours { get; } = Environment.GetEnvironmentVariable(Override) is { Length: > 0 } other ? other : OurProgram.Path("etcd");
-
-    /// <summary><c>./dev test</c> builds it.</summary>
-    public static string OursWithFailPoints { get; } = OurProgram.Built("etcd", "bin/failpoints");
+    public static string Ours => Environment.GetEnvironmentVariable(Override) is { Length: > 0 } other ? other : OurProgram.Native("etcd");
 }

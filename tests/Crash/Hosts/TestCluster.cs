@@ -25,7 +25,7 @@ internal sealed class TestCluster : IDisposable
         (_program, _flags) = (program, flags);
         _network = TestNetwork.Create(size);
         Members = [.. Enumerable.Range(0, size).Select(host => NewMember(host, hosts))];
-        if (program == Programs.OursWithFailPoints)
+        if (program == OurProgram.WithFailPoints)
             _environment["GOFAIL_HTTP"] = $":{MemberProcess.FailPointPort}";
         if (RunLength.Encrypts)
             Encrypt();

@@ -13,7 +13,7 @@ public sealed class PermissionMatrixTests
 {
     private const int RequestsPerWorld = 1500;
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -11,6 +11,7 @@ namespace Etcd.Client.Extensions.Tests.Client;
 
 public sealed class OurKeyTests(OurServer server) : KeyContract(server), IClassFixture<OurServer>;
 
+[SystemTest]
 public sealed class GoKeyTests(GoServer server) : KeyContract(server), IClassFixture<GoServer>;
 
 /// <summary>Keys that expire, text and JSON.</summary>

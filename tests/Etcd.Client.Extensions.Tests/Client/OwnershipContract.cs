@@ -5,6 +5,7 @@ namespace Etcd.Client.Extensions.Tests.Client;
 
 public sealed class OurOwnershipTests(OurServer server) : OwnershipContract(server), IClassFixture<OurServer>;
 
+[SystemTest]
 public sealed class GoOwnershipTests(GoServer server) : OwnershipContract(server), IClassFixture<GoServer>;
 
 /// <summary>Locks and leaderships. Their leases last an hour, so nothing here happens by expiry.</summary>

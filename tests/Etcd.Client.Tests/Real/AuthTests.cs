@@ -6,6 +6,7 @@ using Etcd.TestKit.Fakes;
 
 namespace Etcd.Client.Tests.Real;
 
+[SystemTest]
 public class AuthTests
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

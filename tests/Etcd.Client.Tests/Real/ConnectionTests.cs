@@ -10,7 +10,7 @@ public class ConnectionTests(RealEtcdFixture fixture)
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Call_OneOfTwoMembersUnreachable_GoesToTheOther()
     {
         RealEtcd server = await fixture.ServerAsync();
@@ -31,7 +31,7 @@ public class ConnectionTests(RealEtcdFixture fixture)
             attempt.Problem);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Call_ServerComesBack_ThatWaitedSucceeds()
     {
         await using RealEtcd server = await RealEtcd.StartAsync();
@@ -46,7 +46,7 @@ public class ConnectionTests(RealEtcdFixture fixture)
         Assert.Equal("2", (await client.Kv.GetAsync("a", Cancelled))!.Value.ToStringUtf8());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task SyncEndpoints_ReplacesThemByTheClusters()
     {
         RealEtcd server = await fixture.ServerAsync();

@@ -6,6 +6,7 @@ using static Etcd.Protocol.Rpc.Compare.Types;
 
 namespace Etcd.Client.Tests.Real;
 
+[SystemTest]
 public class KvTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

@@ -4,6 +4,7 @@ using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Real;
 
+[SystemTest]
 public class LeaseTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

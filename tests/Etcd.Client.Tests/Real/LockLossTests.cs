@@ -5,6 +5,7 @@ using Core = Grpc.Core;
 namespace Etcd.Client.Tests.Real;
 
 /// <summary>Unlocks that the server refuses, and leases that it revokes early.</summary>
+[SystemTest]
 public class LockLossTests(RealEtcdFixture fixture)
 {
     private const long Hour = 3600;

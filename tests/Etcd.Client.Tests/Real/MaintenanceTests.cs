@@ -5,6 +5,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Client.Tests.Real;
 
+[SystemTest]
 public class MaintenanceTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

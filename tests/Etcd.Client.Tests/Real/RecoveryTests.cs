@@ -14,7 +14,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Lock_AnswerIsLost_IsTaken()
     {
         using EtcdClient client = await FaultyClientAsync();
@@ -31,7 +31,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.True((await client.Kv.Txn().If(mutex.IsOwner()).CommitAsync(Cancelled)).Succeeded);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Lock_EarlierDeleteArrivesLate_StaysHeld()
     {
         using EtcdClient client = await FaultyClientAsync();
@@ -55,7 +55,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.True((await client.Kv.Txn().If(mutex.IsOwner()).CommitAsync(Cancelled)).Succeeded);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Watch_ReadWasCancelled_TheNextReadResumes()
     {
         using EtcdClient client = await fixture.ClientAsync();
@@ -70,7 +70,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.Equal("2", (await watcher.NextAsync(Cancelled)).Events.Single().Kv.Value.ToStringUtf8());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Watch_ConnectionBreaksDuringTheFirstWrite_Resumes()
     {
         using EtcdClient plain = await fixture.ClientAsync();
@@ -82,7 +82,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.Single((await watcher.NextAsync(Cancelled)).Events);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Watch_HttpStackSendsTheRequestAgain_Resumes()
     {
         using EtcdClient plain = await fixture.ClientAsync();
@@ -98,7 +98,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.Single((await watcher.NextAsync(Cancelled)).Events);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Observe_LeaderIsOlderThanACompaction_ReportsItsNextValue()
     {
         await using RealEtcd server = await RealEtcd.StartAsync();
@@ -115,7 +115,7 @@ public class RecoveryTests(RealEtcdFixture fixture)
         Assert.Equal("new", leaders.Current.Kvs[0].Value.ToStringUtf8());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Put_EndpointOfAnotherCluster_IsReportedAndLeftOut()
     {
         using EtcdClient ours = await fixture.ClientAsync();

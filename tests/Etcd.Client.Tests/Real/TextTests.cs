@@ -6,6 +6,7 @@ using Google.Protobuf;
 namespace Etcd.Client.Tests.Real;
 
 /// <summary>Keys and values as text and as JSON, as most programs use them.</summary>
+[SystemTest]
 public partial class TextTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

@@ -24,7 +24,7 @@ public sealed class TlsTests : IDisposable
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Https_TrustedAuthority_Works()
     {
         await using RealEtcd server = await StartAsync();
@@ -37,7 +37,7 @@ public sealed class TlsTests : IDisposable
         Assert.Equal("1", (await bare.Kv.GetAsync("a", Cancelled))!.Value.ToStringUtf8());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Https_UnknownAuthority_IsNoConnection()
     {
         await using RealEtcd server = await StartAsync();
@@ -47,7 +47,7 @@ public sealed class TlsTests : IDisposable
         Assert.Contains("transport: authentication handshake failed", failed.Problem, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task WithTls_FilesOfAuthorityAndClient_Works()
     {
         await using RealEtcd server = await StartAsync("--client-cert-auth", "--trusted-ca-file", _folder.Combine("ca.pem"));
@@ -60,7 +60,7 @@ public sealed class TlsTests : IDisposable
         Assert.Equal("1", await client.Kv.GetStringAsync("a", Cancelled));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Https_UnknownAuthority_SaysSo()
     {
         await using RealEtcd server = await StartAsync();
@@ -77,7 +77,7 @@ public sealed class TlsTests : IDisposable
     public void WithTls_CertificateWithoutKey_Refuses() =>
         Assert.Throws<ArgumentException>("keyFile", () => new EtcdClientOptions { Endpoints = ["m1"] }.WithTls(certificateFile: _folder.Combine("client.pem")));
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task ClientCertificate_NameIsTheUser()
     {
         await using RealEtcd server = await StartAsync("--client-cert-auth", "--trusted-ca-file", _folder.Combine("ca.pem"));

@@ -5,6 +5,7 @@ using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Real;
 
+[SystemTest]
 public class WatchTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

@@ -4,6 +4,7 @@ using Etcd.TestKit;
 namespace Etcd.Client.Tests.V2;
 
 /// <summary>The v2 client with a real server.</summary>
+[SystemTest]
 public sealed class V2ClientTests
 {
     private static readonly Uri s_dead = new("http://127.0.0.1:1");

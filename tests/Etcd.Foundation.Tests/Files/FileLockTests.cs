@@ -20,7 +20,7 @@ public sealed class FileLockTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public void OpenFile_Alone_TakesNoLock()
     {
         using IFile file = Open();
@@ -45,7 +45,7 @@ public sealed class FileLockTests : IDisposable
         Assert.True(other.TryLock(kind));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void TryLock_Flock_ExcludesOtherProcess()
     {
         using IFile file = Open();
@@ -54,7 +54,7 @@ public sealed class FileLockTests : IDisposable
         Assert.True(OtherProcessLocks(s_tryOfd)); // The two kinds do not see each other.
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void TryLock_OpenFileDescription_ExcludesOtherProcess()
     {
         using IFile file = Open();

@@ -45,7 +45,7 @@ public sealed class BridgeTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(false, 2)]
     [InlineData(true, 2)]
     [InlineData(false, 10)]

@@ -63,7 +63,7 @@ public sealed class IssuedListTests
         await Wait.UntilAsync(async () => (await ListAsync(root)).Entries.Count() == 2);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Join_DuringARotationForStolenKeys_GetsNoKeys_AndARejoinNeedsTheListedKey()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

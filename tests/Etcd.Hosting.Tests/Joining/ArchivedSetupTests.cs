@@ -14,6 +14,7 @@ using Etcd.TestKit;
 namespace Etcd.Hosting.Tests.Joining;
 
 /// <summary>docs/formats/archive.md#the-set-up. The golden archive is of version 1, which every later release has to read.</summary>
+[SystemTest]
 public sealed class ArchivedSetupTests : IDisposable
 {
     private static readonly string s_golden = Path.GetFullPath(Path.Combine(Golden.Root, "../Etcd.Hosting.Tests/Joining/Golden/archive"));

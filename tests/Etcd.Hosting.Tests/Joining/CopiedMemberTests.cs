@@ -7,7 +7,7 @@ namespace Etcd.Hosting.Tests.Joining;
 /// <summary>A managed member that starts at another place than its cluster expects.</summary>
 public sealed class CopiedMemberTests
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task Member_AtAnotherAddress_StaysOutUntilItsClusterKnowsThatAddress()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
@@ -44,7 +44,7 @@ public sealed class CopiedMemberTests
         await Wait.UntilAsync(async () => (await cluster.MembersAsync())[1].PeerURLs[0] != url);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Copy_WithoutData_DoesNotReplaceTheOriginalThatItHasSeen()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

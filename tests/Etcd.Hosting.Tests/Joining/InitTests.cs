@@ -88,7 +88,7 @@ public sealed class InitTests
         Assert.All(secret, static file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("node-a.invalid", "0.0.0.0", "0.0.0.0")]
     [InlineData("localhost", "localhost", "localhost")]
     [InlineData("127.0.1.1", "127.0.1.1", "127.0.1.1")]

@@ -139,7 +139,7 @@ public sealed class JoinTests
             () => Task.FromResult(File.ReadLines(cluster.PathOf("a", "etcdctl.env")).Contains(OperatorEndpoints.LineOf(urls.Split(',')))));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("https://[::1]:1", false, "https://[::1]:1,https://b:1")]
     [InlineData("https://[::1]:1", true, "https://[::1]:1,https://b:1")]
     [InlineData("https://balancer:1", false, "https://balancer:1")]
@@ -281,7 +281,7 @@ public sealed class JoinTests
     }
 
     /// <summary>Go's etcd 3.5 would reject a second learner when it applies the change, and differ from the others from then on.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task GosEtcd_RunsOnTheseFiles_AndLimitsTheClusterToOneLearner()
     {
         await using var cluster = new ManagedCluster();

@@ -147,7 +147,7 @@ public sealed class RejoinTests
         await start;
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task EmbeddedMember_ThatFindsDamage_RepairsItselfWithoutItsHost()
     {
         await using var cluster = new ManagedCluster();

@@ -5,6 +5,7 @@ using Etcd.TestKit.Processes;
 
 namespace Etcd.Hosting.Tests.Processes;
 
+[SystemTest]
 public sealed class FailedStartTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Etcd.TestKit.Processes;
 namespace Etcd.Hosting.Tests.Processes;
 
 /// <summary>What runbooks, dashboards and start scripts rely on.</summary>
+[SystemTest]
 public sealed class OperatorTests : IDisposable
 {
     private const string Ready = "ready to serve client requests";

@@ -4,6 +4,7 @@ using Etcd.TestKit.Processes;
 namespace Etcd.Hosting.Tests.Processes;
 
 /// <summary><c>--enable-pprof</c>: what an operator looks at when a server hangs or grows.</summary>
+[SystemTest]
 public sealed class ProfileTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -5,6 +5,7 @@ namespace Etcd.Hosting.Tests.Processes;
 
 /// <summary>How the process answers signals, seen by its parent. .NET hides whether a child died of a signal or exited with 128 + its number;
 /// systemd does not, and Python does not either.</summary>
+[SystemTest]
 public sealed class SignalTests
 {
     /// <summary>Starts the server, sends signals one after the other once it serves, and prints how it ended.</summary>

@@ -7,6 +7,7 @@ using Etcd.TestKit.Processes;
 namespace Etcd.Hosting.Tests.Processes;
 
 /// <summary>Starts that cannot work: one line that names what, where and the cure, no stack, and nothing written that the next start would stumble over.</summary>
+[SystemTest]
 public sealed class StartFailureTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -127,7 +127,7 @@ public sealed class HttpOnHttp2Tests
     }
 
     /// <summary>curl forgets an answer that comes in one piece with the reset that follows it.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task AnswerBeforeTheRequestHasArrived_ReachesCurl()
     {
         await using TestHost server = await StartAsync(static context => context.Response.WriteAsync("too large"));

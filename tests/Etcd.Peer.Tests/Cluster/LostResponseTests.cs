@@ -6,7 +6,7 @@ namespace Etcd.Peer.Tests.Cluster;
 
 public sealed class LostResponseTests
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task Request_OnlyTheReceiverKnowsThatItsConnectionIsGone_FailsWithinSeconds()
     {
         const int Tcp = 6, Repair = 19, QuickAck = 12;

@@ -7,6 +7,7 @@ using Etcd.TestKit;
 namespace Etcd.Peer.Tests.Interop;
 
 /// <summary>A cluster of two, from its first moment: a real etcd and our transport with raft in memory behind it.</summary>
+[SystemTest]
 public sealed class RealClusterTests
 {
     private const string Token = "peer-interop";

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Etcd.Pki.Tests.Cluster;
 
 /// <summary><c>prepare.sh</c> on a folder that stands for a machine, with programs that only note their calls.</summary>
+[SystemTest]
 public sealed class MachineScriptTests : IDisposable
 {
     private const string Log = "var/lib/etcd/default/member/wal/0.wal";

@@ -12,7 +12,7 @@ public sealed class Ed25519Tests
 {
     private static readonly KeySpec s_kind = new("ed25519", 0);
 
-    [Fact]
+    [Fact, SystemTest]
     public void SetUp_IsAcceptedByOpenSsl()
     {
         using var folder = new TempDirectory();

@@ -47,7 +47,7 @@ public sealed class LogPlacementTests : IAsyncDisposable
         Assert.Equal(revision, (await StartAsync("usual")).Kv.CurrentRevision);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Places))]
     public async Task RestoredMember_StartsWhetherOrNotTheRestoreKnewThePlace(string place)
     {

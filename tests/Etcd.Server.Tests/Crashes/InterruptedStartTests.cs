@@ -23,7 +23,7 @@ public sealed class InterruptedStartTests
     }
 
     /// <summary>The only follower needs a snapshot, and the survivor's database is ahead of the commit index in its log.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task Survivor_WhoseCommitIndexWasNotSaved_StillSendsASnapshot()
     {
         await using var cluster = new TestCluster { Settings = static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 1 } };

@@ -27,7 +27,7 @@ public sealed class PowerCutTests
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Seeds))]
     public async Task PowerCuts_LoseNoAcknowledgedWrite_AndGiveNoRevisionTwice(int seed)
     {

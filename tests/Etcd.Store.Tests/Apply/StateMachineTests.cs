@@ -406,7 +406,7 @@ public sealed class StateMachineTests : IDisposable
         Assert.Contains("half applied", Assert.Throws<InvariantException>(() => _rooms.Apply(delete)).Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void TxnNestedTooDeeply_IsRefused()
     {
         var txn = new TxnRequest();

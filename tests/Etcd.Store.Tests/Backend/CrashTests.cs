@@ -9,7 +9,7 @@ public class CrashTests
 {
     /// <summary>etcd 3.5 once committed effects without their index and members diverged. Here every entry n writes record
     /// n + 1 and the text n; whatever moment the power fails at, the three must tell of the same entry.</summary>
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

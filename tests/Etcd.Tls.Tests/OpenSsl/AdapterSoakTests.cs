@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
-using Etcd.TestKit;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
 
@@ -15,7 +14,7 @@ namespace Etcd.Tls.Tests.OpenSsl;
 public sealed class AdapterSoakTests
 {
     private static readonly int s_handshakes =
-        int.TryParse(Environment.GetEnvironmentVariable("ETCD_TLS_SOAK_HANDSHAKES"), out int count) ? count : TestSize.IsLong ? 1000 : 100;
+        int.TryParse(Environment.GetEnvironmentVariable("ETCD_TLS_SOAK_HANDSHAKES"), out int count) ? count : Tier.IsLong ? 1000 : 100;
 
     [Fact]
     public async Task Handshakes_ManyMutual_LeaveNoHandleBehind()

@@ -39,7 +39,7 @@ public sealed class OwnChainTests : IDisposable
 
     public void Dispose() => _pki.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task WeakCertificates_AreSentAsTheyStandInTheFile()
     {
         await using TlsServer host = await TlsServer.StartAsync(_settings);

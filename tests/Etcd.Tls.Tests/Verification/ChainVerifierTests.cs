@@ -77,7 +77,7 @@ public sealed partial class ChainVerifierTests : IDisposable
     }
 
     /// <summary>Debian's server reads its certificate anew for each connection, so one server shows them all to Debian's client.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task Verify_ServerCertificates_JudgedAsByDebiansEtcdctl()
     {
         ChainCase good = s_cases.All[0];
@@ -94,7 +94,7 @@ public sealed partial class ChainVerifierTests : IDisposable
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Verify_ClientCertificates_JudgedAsByDebiansServer()
     {
         ChainCase good = s_cases.All[0];

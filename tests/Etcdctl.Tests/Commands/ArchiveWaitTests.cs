@@ -31,7 +31,7 @@ public sealed class ArchiveWaitTests
     public async Task ChangeThatEndsTheCallersOwnRights_IsNotConfirmed() =>
         Assert.Matches("^warning: .*not logged in as root", await WarningsAsync(new() { Url = "file:///share" }, endsRights: true));
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task RootThatChangesItsOwnPassword_Waits()
     {
         using var members = new OurMembers();

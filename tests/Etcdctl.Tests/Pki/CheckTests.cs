@@ -10,7 +10,7 @@ public sealed class CheckTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Check_LiveMember_EveryMistakeInPlainWords()
     {
         await UpAsync("good", "alice");
@@ -41,7 +41,7 @@ public sealed class CheckTests : IDisposable
         await CheckAsync(0, [.. clientFiles, "--endpoint", url]);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Check_ClearTextMember_IsTold()
     {
         await using RealEtcd etcd = await RealEtcd.StartAsync();
@@ -49,7 +49,7 @@ public sealed class CheckTests : IDisposable
         Assert.Contains("speaks clear HTTP, not TLS", await CheckAsync(1, "--endpoint", "https://" + etcd.Endpoint), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Check_ServerWithWrongNameAndAutoTls_IsTold()
     {
         await UpAsync("good", "alice");

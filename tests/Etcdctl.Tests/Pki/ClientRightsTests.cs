@@ -5,6 +5,7 @@ using static Etcdctl.Tests.Pki.ManagedCluster;
 namespace Etcdctl.Tests.Pki;
 
 /// <summary>What <c>client add</c> grants, and what it leaves alone.</summary>
+[SystemTest]
 public sealed class ClientRightsTests : IDisposable
 {
     private readonly ManagedCluster _cluster = new("a");

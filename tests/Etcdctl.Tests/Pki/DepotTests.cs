@@ -13,7 +13,7 @@ public sealed class DepotTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Depot_WholeLife_TextsModesAndCertificates()
     {
         Assert.Equal("Created ca/key\nCreated ca/crt\n", await RunAsync("init", "--passphrase", "capass", "--key-bits", "2048"));
@@ -46,7 +46,7 @@ public sealed class DepotTests : IDisposable
         Assert.Equal(chain.Output, (await Tool.RunAsync(json, "pki", "chain", "alice", "--depot-path", _folder.Path)).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Export_InsecureAndEncrypted_TarThatOthersRead()
     {
         await RunAsync("init", "--passphrase", "", "--key-bits", "2048");

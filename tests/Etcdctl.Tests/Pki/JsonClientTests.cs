@@ -5,6 +5,7 @@ using static Etcdctl.Tests.Pki.ManagedCluster;
 namespace Etcdctl.Tests.Pki;
 
 /// <summary>The JSON API with the files of <c>client add</c>.</summary>
+[SystemTest]
 public sealed class JsonClientTests : IDisposable
 {
     private const string OwnKey = """{"key":"L2FwcC94"}""", OtherKey = """{"key":"eA=="}""", Elsewhere = "https://page.example";

@@ -4,6 +4,7 @@ namespace Etcdctl.Tests.Pki;
 
 /// <summary><c>pki up</c> and <c>pki rotate</c>, killed at each of their steps: existing files stay usable, and the next run completes the work.</summary>
 /// <remarks>Every step ends with a rename. strace kills the process as it enters the n-th one, for n = 1, 2, … until the process ends earlier.</remarks>
+[SystemTest]
 public sealed class KillTests : IDisposable
 {
     private const int KilledExitCode = 128 + 9;
@@ -60,7 +61,7 @@ public sealed class KillTests : IDisposable
             string copy = P($"{start}-killed{step}");
             Copy(P(start), copy);
             string[] inject = ["-f", "-qq", "-o", "/dev/null", "-e", "trace=?rename,?renameat,renameat2", "-e", $"inject=?rename,?renameat,renameat2:signal=KILL:when={step}"];
-            Etcd.TestKit.ToolResult result = RealTool.Run(strace, [.. inject, Path.Combine(AppContext.BaseDirectory, "etcdctl"), .. command, copy, .. flags]);
+            Etcd.TestKit.ToolResult result = RealTool.Run(strace, [.. inject, OurProgram.Native("etcdctl"), .. command, copy, .. flags]);
             Assert.SkipWhen(result.Error.Contains("PTRACE", StringComparison.Ordinal), "this machine does not let one process trace another");
             if (result.ExitCode == 0)
                 return step - 1;

@@ -7,6 +7,7 @@ using static Etcdctl.Tests.Pki.ManagedCluster;
 namespace Etcdctl.Tests.Pki;
 
 /// <summary><c>client</c> and <c>pki rotate</c> against real members. Starting one is what takes time, so each test is a story.</summary>
+[SystemTest]
 public sealed class ManagedClusterTests
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;

@@ -6,7 +6,7 @@ namespace Etcdctl.Tests.Pki;
 /// <summary><c>pki up</c>, <c>pki check</c> and <c>pki rotate</c> with a running cluster of Debian's etcd.</summary>
 public sealed class UpTests
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task Up_ThreeMembers_ClusterRunsChecksCleanAndSurvivesARotation()
     {
         using SecureCluster cluster = await SecureCluster.StartAsync();
@@ -40,10 +40,10 @@ public sealed class UpTests
     }
 
     /// <summary>The commands of docs/secure/pki.md on a cluster of our members that is being written to: no restart, and no write fails.</summary>
-    [Fact]
+    [Fact, SystemTest]
     public async Task Rotate_OurMembersUnderLoad_NoRestartAndNoFailure()
     {
-        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Native("etcd"));
         string stale = cluster.P("stale.pem");
         File.Copy(cluster.P("client/client.pem"), stale);
         var pair = new TestPair(cluster.P("client/client.pem"), cluster.P("client/client-key.pem"), "");
@@ -61,10 +61,10 @@ public sealed class UpTests
         await AssertOnlyMembersPassAsync(cluster);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Rotate_ClientWithItsOldCertificate_IsNamedUntilItHasSwitched()
     {
-        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Native("etcd"));
         await cluster.UpAsync(SecureCluster.Members, "--client-name", "coredns");
         Assert.True(Passes(cluster, cluster.ClientPort, "clients/coredns/client"));
         await RotateAsync(cluster, 1);

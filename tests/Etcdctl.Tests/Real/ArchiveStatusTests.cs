@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Etcdctl.Tests.Real;
 
+[SystemTest]
 public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
 {
     private readonly OurMembers _members = new();

@@ -6,7 +6,7 @@ namespace Etcdctl.Tests.Real;
 /// <summary><c>doctor --before-move</c> against Go's etcd; the rules are tested in Etcd.Doctor.Tests.</summary>
 public sealed class BeforeMoveTests
 {
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("3.4")]
     [InlineData("3.5")]
     public async Task Report_NamesTheFlagForOldClients_OnceAuthenticationIsOn(string release)
@@ -32,7 +32,7 @@ public sealed class BeforeMoveTests
         Task<ToolResult> RunAsync(string command) => Tool.RunAsync([$"--endpoints={server.Endpoint}", .. command.Split(' ')]);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Report_BehindASeparateHttpPort_NamesTheFlagThatCompletesIt()
     {
         string http = $"http://127.0.0.1:{Ports.Next()}";
@@ -45,7 +45,7 @@ public sealed class BeforeMoveTests
         Assert.True(complete.Code == 0, complete.ToString());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Report_AutoTlsFromAConfigFile_SaysThatACaCannotBeSeen()
     {
         using var folder = new TempDirectory();

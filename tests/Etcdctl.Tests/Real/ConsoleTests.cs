@@ -6,6 +6,7 @@ using static Etcdctl.Tests.Pki.ManagedCluster;
 namespace Etcdctl.Tests.Real;
 
 /// <summary><c>console</c>, as its page calls it. Etcd.Console.Tests has it in a browser.</summary>
+[SystemTest]
 public sealed class ConsoleTests(RealEtcdFixture go) : IDisposable
 {
     private const string Header = "Etcdctl-Console", Key = """{"key":"eA=="}""";

@@ -6,7 +6,7 @@ namespace Etcdctl.Tests.Real;
 /// <summary><c>etcdctl doctor</c> on servers in Go; what it finds is tested in Etcd.Doctor.Tests.</summary>
 public sealed class DoctorTests(RealEtcdFixture fixture)
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task Doctor_HealthyServer_SaysSoAndExitsWithZero()
     {
         ToolResult result = await Tool.RunAsync("doctor", "--endpoints", (await fixture.ServerAsync()).Endpoint);
@@ -14,7 +14,7 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
         Assert.Matches("^open to all: anybody who reaches http://127.0.0.1:[^\n]*doctor --security\nnot checked: [^\n]*\n$", result.Error);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(null, 1, "0 of 1 voters would be left")]
     [InlineData("nobody", 128, "there is no member \"nobody\"")]
     public async Task OkToStop_OnlyMemberOrUnknownName_IsNotOk(string? name, int code, string reason)
@@ -38,7 +38,7 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
             && finding.GetProperty("cure").GetString()!.StartsWith("timeout 20 systemctl start etcd", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Doctor_NoSpaceAlarm_ItsCureRunsAsPrinted()
     {
         await using RealEtcd server = await RealEtcd.StartAsync("--quota-backend-bytes", "100000");

@@ -4,6 +4,7 @@ using Etcd.Foundation.Health;
 
 namespace Etcdctl.Tests.Real;
 
+[SystemTest]
 public sealed class EncryptionTests(RealEtcdFixture go) : IDisposable
 {
     private readonly OurMembers _members = new();

@@ -7,7 +7,7 @@ namespace Etcdctl.Tests.Real;
 /// <summary>Endpoints and variables with which Go's etcdctl reaches its server.</summary>
 public sealed class EndpointSpellingTests(RealEtcdFixture fixture)
 {
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(":PORT")]
     [InlineData("http://ann:secret@:PORT?x=1")]
     [InlineData("[::ffff:127.0.0.1]:PORT")]

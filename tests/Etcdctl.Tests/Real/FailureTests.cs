@@ -13,7 +13,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
 {
     private const string NoLeader = ": quorum: the cluster has no leader";
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task QuorumLost_WithAuthentication_IsNamed()
     {
         using var folder = new TempDirectory();
@@ -28,7 +28,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
         });
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task NewCluster_WithoutItsQuorum_IsNamed()
     {
         using var folder = new TempDirectory();
@@ -41,7 +41,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
         });
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Refusal_OfOurServer_HasItsCure()
     {
         using var folder = new TempDirectory();
@@ -79,7 +79,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
         Assert.Equal($"Error: the path of a unix socket has 1 to 107 bytes, and \"{path}\" has {bytes}\n", result.Error);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task MakeMirror_DestinationNotTrusted_NamesItsOwnFlag()
     {
         string source = (await fixture.ServerAsync()).Endpoint;

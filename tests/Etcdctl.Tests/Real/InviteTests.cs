@@ -6,6 +6,7 @@ using Etcd.TestKit.Processes;
 namespace Etcdctl.Tests.Real;
 
 /// <summary><c>member invite</c> and <c>member replace</c>.</summary>
+[SystemTest]
 public sealed class InviteTests(RealEtcdFixture go) : IDisposable
 {
     private readonly OurMembers _members = new();
@@ -77,7 +78,7 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
     private void SetUp(string command, string name, params string[] more)
     {
         string[] flags = [$"--name={name}", "--address=127.0.0.1", $"--dir={_members.Folder.Combine(name)}"];
-        RealTool.Run(OurProgram.Path("etcd"), [command, .. flags, .. more]).Succeeded();
+        RealTool.Run(OurProgram.Native("etcd"), [command, .. flags, .. more]).Succeeded();
         // With b as a voter, its end would be that of the quorum.
         string file = _members.Folder.Combine($"{name}/etcd.yaml");
         File.WriteAllText(

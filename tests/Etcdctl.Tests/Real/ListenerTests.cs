@@ -4,6 +4,7 @@ using static Etcdctl.Tests.Real.OurMembers;
 namespace Etcdctl.Tests.Real;
 
 /// <summary>Our own commands, at endpoints that serve no metrics over HTTP.</summary>
+[SystemTest]
 public sealed class ListenerTests : IDisposable
 {
     private readonly OurMembers _members = new();

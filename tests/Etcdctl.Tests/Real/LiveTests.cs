@@ -11,7 +11,7 @@ public class LiveTests(RealEtcdFixture fixture)
 {
     private const string Dead = "127.0.0.1:1";
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Watch_Exec_RunsTheCommandPerEvent()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -31,7 +31,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.EndsWith("error (exit status 1)\n", result.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Watch_Interactive_TakesLinesUntilTheInputEnds()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -59,7 +59,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Matches("progress notify: \\d+\n", result.Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Lock_HeldByRealTool_OursWaitsForItsEnd()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -75,7 +75,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Empty((await RunAsync(endpoint, "get", "--prefix", "live/lock/")).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Lock_Interrupted_IsReleased()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -89,7 +89,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Empty((await RunAsync(endpoint, "get", "--prefix", "live/released/")).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Elect_Won_IsSeenByObserversUntilInterrupted()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -108,7 +108,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Empty((await RunAsync(endpoint, "get", "--prefix", "live/elect/")).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task SnapshotSave_IsWholeAndPrivate_AndRealToolReadsIt()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -127,7 +127,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal(0, (await RealEtcdctl.RunAsync("", "snapshot", "status", path)).Code);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task SnapshotSave_FolderMissing_SaysSo()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -138,7 +138,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal(5, result.Code);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task LeaseKeepAlive_Revoked_SaysSo()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -154,7 +154,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.EndsWith($"lease {lease} expired or revoked.\n", result.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task EndpointCommands_AllFormats_Work()
     {
         RealEtcd server = await fixture.ServerAsync();
@@ -166,7 +166,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Matches($"^Finished defragmenting etcd member\\[{server.Endpoint}]\\. took [0-9.]+[mµ]?s\n$", (await RunAsync(server.Endpoint, "defrag")).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task CountOnly_FieldsAndJson()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -179,7 +179,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal((128, "Error: --count-only is only for `--write-out=fields`\n"), (refused.Code, refused.Complaint));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task RevisionFilters_LeaveOutWhatIsTooOldOrNew()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -191,7 +191,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal("live/filter/1\n\n", (await RunAsync(endpoint, "get", "live/filter/", "--prefix", "--max-create-rev", $"{revision}")).Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task DelRange_WithFlag_DoesNotWait()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -202,7 +202,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal((0, "1\n", ""), (result.Code, result.Output, result.Error));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Members_AddedPromotedRemoved_RealToolAgrees()
     {
         await using RealEtcd server = await RealEtcd.StartAsync();
@@ -258,12 +258,12 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal(code, result.Code);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task NoSuchName_WithATimeLimit_IsWaitedFor() => Assert.StartsWith(
         "Error: context deadline exceeded (code = DeadlineExceeded): nosuch.invalid:2379: ",
         (await Tool.RunAsync("get", "a", "--endpoints", "nosuch.invalid:2379", "--command-timeout", "1s")).Error, StringComparison.Ordinal);
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task NoSuchName_IsSaidAtOnce()
     {
         ToolResult result = await Tool.RunAsync("get", "a", "--endpoints", "nosuch.invalid:2379");
@@ -271,7 +271,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal("Error: connection error (code = Unavailable): nosuch.invalid:2379: resolve: no such host; correct the name in --endpoints\n", result.Error);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task SnapshotCommandsOfOldVersions_StillWork()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -289,7 +289,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.True(Directory.Exists(Path.Combine(data, "member", "wal")));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Get_StreamSortedByValue_IsSorted()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -301,7 +301,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal("sorted/b\n1\nsorted/a\n2\n", result.Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task UserPasswd_OneLineIsEnough()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
@@ -314,7 +314,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal((0, "Password updated\n"), (result.Code, result.Output));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
@@ -329,7 +329,7 @@ public class LiveTests(RealEtcdFixture fixture)
         Assert.Equal("SUCCESS\n\nOK\n\nlive/mark\né\n", result.Output);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Txn_ValueWithLineBreaks_IsTakenAsItIs()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;

@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Etcdctl.Tests.Real;
 
 /// <summary>What <c>lock</c> and <c>elect</c> do when their lease ends, and when the command that they run ends.</summary>
+[SystemTest]
 public class LockTests(RealEtcdFixture fixture)
 {
     // The shortest lease that the server grants.

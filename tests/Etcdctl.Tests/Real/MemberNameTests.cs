@@ -23,7 +23,7 @@ public sealed class MemberNameTests
         "twin (33), twin (44)", Assert.Throws<ExitException>(() => MemberArgument.Find("twin", s_members)).Message,
         StringComparison.Ordinal);
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task MemberCommands_NamesThatAreHexToo_MeanTheMembers()
     {
         using var members = new OurMembers();

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Etcdctl.Tests.Real;
 
 /// <summary><c>member ok-to-stop</c> against running members; its rule is tested in Etcd.Doctor.Tests.</summary>
+[SystemTest]
 public sealed class OkToStopTests : IDisposable
 {
     private readonly OurMembers _members = new();

@@ -4,9 +4,10 @@ using Etcd.TestKit;
 namespace Etcdctl.Tests.Real;
 
 /// <summary>What can only be tested with a separate process: raw bytes on the command line, signals, exit codes.</summary>
+[SystemTest]
 public class ProcessTests(RealEtcdFixture fixture)
 {
-    private static string Program { get; } = Path.Combine(AppContext.BaseDirectory, "etcdctl");
+    private static string Program => OurProgram.Native("etcdctl");
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 

@@ -46,6 +46,7 @@ public sealed class RevertFixture : IAsyncLifetime
     }
 }
 
+[SystemTest]
 public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFixture>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -24,7 +24,7 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
     public async Task Flag_Wrong_IsNamed(string command, string complaint) =>
         Assert.Contains(complaint, (await Tool.RunAsync(command.Split(' '))).Complaint, StringComparison.Ordinal);
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task CheckAndTop_GosEtcdWithoutTls_SayWhatShowsFromOutside()
     {
         string endpoint = $"--endpoints={(await go.ServerAsync()).Endpoint}";
@@ -37,7 +37,7 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
         Assert.Matches("it runs Go's etcd 3.4.\\d+, which does not count its callers", top.Complaint);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Check_GosEtcdWithOneCaAndAWeakSuite_FindsBothByHandshakes()
     {
         using var folder = new TempDirectory();
@@ -57,10 +57,10 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
             (string?)items["clients-as-peers"]["observations"]![0]!["evidence"]);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task CheckAndTop_ClusterOfPkiUp_ReportToRootOnlyAndTheFixesRun()
     {
-        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
+        using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Native("etcd"));
         string[] root = [$"--endpoints={cluster.Endpoints.Split(',')[0]}", "--command-timeout=1m", .. ClientOf(cluster.Folder)];
         RealTool.Run("/bin/chmod", ["755", cluster.P("b/data"), cluster.P("b/ssl/peer-key.pem"), cluster.P("b/data/member/snap/db")])
             .Succeeded();

@@ -5,6 +5,7 @@ using Etcd.TestKit;
 namespace Etcdctl.Tests.Real;
 
 /// <summary>The same commands with real etcdctl and with ours, each on a new server with the same ids. The output must be the same to the byte.</summary>
+[SystemTest]
 public partial class SideBySideTests
 {
     // No single quotes, because 3.4 drops part of the words in them.

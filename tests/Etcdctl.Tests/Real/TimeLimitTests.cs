@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace Etcdctl.Tests.Real;
 
 /// <summary>Commands get through where those of Go's etcdctl do.</summary>
+[SystemTest]
 public sealed class TimeLimitTests(RealEtcdFixture fixture)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

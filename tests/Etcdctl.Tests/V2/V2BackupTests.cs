@@ -5,7 +5,7 @@ namespace Etcdctl.Tests.V2;
 /// <summary>Real etcd starts a new cluster from the backup.</summary>
 public sealed class V2BackupTests
 {
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("1000", false)]
     [InlineData("1000", true)]
     [InlineData("4", false)]

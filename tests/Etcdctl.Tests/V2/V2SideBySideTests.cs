@@ -7,6 +7,7 @@ using Etcdctl.Tests.Real;
 namespace Etcdctl.Tests.V2;
 
 /// <summary>The same v2 commands with real etcdctl and with ours, each on a new server with the same ids. The output must be the same to the byte.</summary>
+[SystemTest]
 public sealed partial class V2SideBySideTests
 {
     private static readonly string[] s_keys =

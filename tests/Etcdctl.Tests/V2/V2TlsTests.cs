@@ -4,6 +4,7 @@ using Etcdctl.Tests.Real;
 namespace Etcdctl.Tests.V2;
 
 /// <summary>The v2 form with certificates, compared with the real tool.</summary>
+[SystemTest]
 public sealed class V2TlsTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 namespace Etcdctl.Tests.V2;
 
 /// <summary>Commands of the v2 form that run until they are stopped.</summary>
+[SystemTest]
 public sealed class V2WatchTests(V2ServerFixture fixture)
 {
     [Fact]

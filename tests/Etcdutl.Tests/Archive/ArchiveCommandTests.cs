@@ -8,6 +8,7 @@ using Etcd.TestKit;
 namespace Etcdutl.Tests.Archive;
 
 [Collection(RecordedArchive.Name)]
+[SystemTest]
 public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -9,7 +9,7 @@ namespace Etcdutl.Tests.Audit;
 [Collection(Tool.Servers)]
 public sealed class AuditCommandTests
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task LogOfAServer_AnswersWhoDeleted_AndItsArchiveShowsACutEnd()
     {
         using var logs = new TempDirectory();

@@ -15,6 +15,7 @@ using static Etcdutl.Tests.Encryption.EncryptedMember;
 namespace Etcdutl.Tests.Encryption;
 
 [Collection(Tool.Servers)]
+[SystemTest]
 public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<EncryptedMember>, IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -18,6 +18,7 @@ namespace Etcdutl.Tests.Recover;
 
 /// <summary>A recovery uses the newest data that it can find, or stops and changes nothing.</summary>
 [Collection(StaleSurvivor.Name)]
+[SystemTest]
 public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -24,7 +24,7 @@ public sealed class RecoverCommandTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("v34-crash")]
     [InlineData("v37-mixed")]
     public async Task Recover_OneSurvivor_ServesAllItsKeysAtARaisedRevision(string set)
@@ -83,7 +83,7 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.DoesNotContain("member add", said, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Recover_OneHasAnUncommittedWrite_KeepsItInANewClusterThatGoRuns()
     {
         (string m1, string m2, _) = Cluster();

@@ -10,7 +10,7 @@ public sealed class RefusalTests : IDisposable
 
     public RefusalTests() => _snapshot = Tool.Snapshot(_folder, "v35-mixed");
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(1, "couldn't find local name \"x\" in the initial cluster configuration", "--name", "x")]
     [InlineData(1, "URL scheme must be http, https, unix, or unixs: foo", "--initial-cluster", "default=foo")]
     [InlineData(1, "URL scheme must be http, https, unix, or unixs: foo", "--initial-advertise-peer-urls", "foo")]
@@ -24,7 +24,7 @@ public sealed class RefusalTests : IDisposable
     public async Task Restore_BumpBehindTheLastRevision_Refuses() =>
         await CheckAsync(_snapshot, 1, "revision 69 cannot be raised by 9223372036854775807", "--bump-revision", "9223372036854775807", "--mark-compacted");
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Restore_WithoutChecksum_RefusesUnlessTold()
     {
         Truncate(_snapshot, 65536);
@@ -34,7 +34,7 @@ public sealed class RefusalTests : IDisposable
         (await RestoreAsync(_snapshot, "--skip-hash-check")).Succeeded();
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Restore_ChangedFile_RefusesUnlessTold()
     {
         Flip(_snapshot, 17_000); // In a free page.
@@ -74,14 +74,14 @@ public sealed class RefusalTests : IDisposable
         Assert.False(Directory.Exists(_folder.Combine("data")));
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Restore_MissingFile_Refuses()
     {
         string missing = _folder.Combine("missing");
         await CheckBothAsync(missing, 1, $"open {missing}: no such file or directory");
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Restore_DirectoryInUse_LeavesItAlone()
     {
         string data = Directory.CreateDirectory(_folder.Combine("data")).FullName, precious = Path.Combine(data, "precious");
@@ -102,7 +102,7 @@ public sealed class RefusalTests : IDisposable
         Assert.Contains("hint: it holds only what an interrupted restore left", (await RestoreAsync(_snapshot)).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public async Task Restore_LogDirectoryExists_Refuses()
     {
         string wal = Directory.CreateDirectory(_folder.Combine("wal")).FullName;

@@ -14,6 +14,7 @@ namespace Etcdutl.Tests.Restore;
 
 /// <summary>Every command line here names its settings, so that none finds this machine's etcd.service.</summary>
 [Collection(RecordedArchive.Name)]
+[SystemTest]
 public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisposable
 {
     private const string Two = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380";

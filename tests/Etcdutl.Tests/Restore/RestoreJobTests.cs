@@ -14,6 +14,7 @@ namespace Etcdutl.Tests.Restore;
 
 /// <summary>Wherever a restore stops, the old data exists, no half of the new data is in place, and a repeat works.</summary>
 [Collection(StaleSurvivor.Name)]
+[SystemTest]
 public sealed class RestoreJobTests(StaleSurvivor lost) : IDisposable
 {
     private const string Data = "/data", Member = "/data/member";

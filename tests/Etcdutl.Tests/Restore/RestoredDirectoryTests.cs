@@ -10,7 +10,7 @@ public sealed class RestoredDirectoryTests : IDisposable
 
     private readonly TempDirectory _folder = new();
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("v34-mixed")]
     [InlineData("v35-mixed")]
     [InlineData("v35-mixed", "--bump-revision", "1000000", "--mark-compacted")]

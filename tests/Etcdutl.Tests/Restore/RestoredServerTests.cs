@@ -8,6 +8,7 @@ namespace Etcdutl.Tests.Restore;
 
 /// <summary>Servers of all kinds start on a restored directory and have all data of the snapshot.</summary>
 [Collection(Tool.Servers)]
+[SystemTest]
 public sealed class RestoredServerTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -1,6 +1,5 @@
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop.Security;
 
@@ -27,7 +26,7 @@ public sealed class PostQuantumTests : IDisposable
         using KeyExchangeTap ours = new(first.ClientPort), gos = new(first.ClientPort), older = new(first.ClientPort);
         string goEtcdctl = RealTool.RequireEtcd35("etcdctl");
 
-        string report = Call([.. Debian13(OurProgram.Path("etcdctl")), OurProgram.Path("etcdctl")], ours.Url, "doctor", "--security");
+        string report = Call([.. Debian13(OurProgram.Native("etcdctl")), OurProgram.Native("etcdctl")], ours.Url, "doctor", "--security");
         // Go 1.24 has the group, but leaves it off in programs that were written for an earlier Go.
         Assert.Equal("OK\n", Call(["env", "GODEBUG=tlsmlkem=1", goEtcdctl], gos.Url, "put", "k", "v"));
         Assert.Equal("OK\n", Call(["env", "GODEBUG=tlsmlkem=0", goEtcdctl], older.Url, "put", "k", "v"));
@@ -52,7 +51,7 @@ public sealed class PostQuantumTests : IDisposable
         };
         member.Start();
 
-        string report = Call([OurProgram.Path("etcdctl")], $"https://{member.Endpoint}", "doctor", "--security");
+        string report = Call([OurProgram.Native("etcdctl")], $"https://{member.Endpoint}", "doctor", "--security");
 
         Assert.Matches("warning +post-quantum: .*\n +m1: its OpenSSL 3.5 has X25519MLKEM768, but it is switched off\n", report);
     }

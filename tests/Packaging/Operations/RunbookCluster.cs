@@ -60,7 +60,7 @@ internal sealed class RunbookCluster : IDisposable
 
     /// <summary>Starts a member without waiting for it.</summary>
     public void Launch(char member, string? program = null, string setting = "") => _running[member] =
-        _servers.Start("/bin/sh", "-ac", $". {File($"{member}/etcd.conf")}\n{setting}\nexec \"$0\"", program ?? OurProgram.Path("etcd"));
+        _servers.Start("/bin/sh", "-ac", $". {File($"{member}/etcd.conf")}\n{setting}\nexec \"$0\"", program ?? OurProgram.Native("etcd"));
 
     public void Stop(string members, string signal = "TERM")
     {
@@ -92,8 +92,8 @@ internal sealed class RunbookCluster : IDisposable
             {{variables}}
             {{commands}}
             """;
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDUTL"] = OurProgram.Path("etcdutl") };
-        return RealTool.Run("/bin/bash", ["-ec", OnLoopback(script), OurProgram.Path("etcdctl")], directory: File("client"), environment: environment);
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDUTL"] = OurProgram.Native("etcdutl") };
+        return RealTool.Run("/bin/bash", ["-ec", OnLoopback(script), OurProgram.Native("etcdctl")], directory: File("client"), environment: environment);
     }
 
     public string Run(string commands) => Try(commands).Succeeded().Output;

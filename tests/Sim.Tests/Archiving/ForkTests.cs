@@ -8,7 +8,7 @@ namespace Etcd.Simulation.Tests.Archiving;
 /// <summary>Both sides of a fork report it, and neither harms the other's history.</summary>
 public sealed class ForkTests
 {
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(nameof(ForkKind.Restored), 40, false)]
     [InlineData(nameof(ForkKind.Restored), 120, true)]
     [InlineData(nameof(ForkKind.Recovered), 5, true)]

@@ -26,7 +26,7 @@ public sealed class RewriteTests
         Assert.Empty(secrets.Members.SelectMany(SecretCluster.FilesWithSecrets));
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData(false)]
     [InlineData(true)]
     public void PowerCut_AtEachDiskOperation_TheNextStartFinishes(bool rotates)

@@ -1,7 +1,6 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Mutations;
-using Etcd.TestKit;
 
 namespace Etcd.Simulation.Tests.Sickness;
 
@@ -16,7 +15,7 @@ public sealed class AheadOfDiskTests
         var cluster = new LoadedCluster();
         cluster.Followers[0].StallDisk(s_forEver);
 
-        cluster.Load(seconds: TestSize.IsLong ? 60 : 4, rate: 167);
+        cluster.Load(seconds: Tier.IsLong ? 60 : 4, rate: 167);
 
         cluster.AssertQuickAt(cluster.Members);
         cluster.AssertEachPutAppliedOnce();

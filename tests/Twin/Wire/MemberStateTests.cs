@@ -53,8 +53,8 @@ public sealed class MemberStateTests
         await ExpectAsync(a, "healthy", Accepts);
 
         b.Kill();
-        await Wait.UntilAsync(
-            async () => await OutcomeAsync(a, s_calls.Single(static call => call.Name == "watch that needs a leader").Bytes, limit: null) != Accepts);
+        await Wait.UntilAsync(async () =>
+            await OutcomeAsync(a, s_calls.Single(static call => call.Name == "watch that needs a leader").Bytes, limit: null) != Accepts);
         await ExpectAsync(
             a, "has lost its quorum", Accepts,
             ("put", Silent), ("read", Silent), ("renewal", Silent), ("watch that needs a leader", Rejects));
@@ -94,7 +94,7 @@ public sealed class MemberStateTests
         a.Kill();
         await LaunchAloneAsync(a);
 
-        string ours = OurProgram.Path("etcdctl"), alone = $"127.0.0.1:{a.Plan.ClientPort}";
+        string ours = OurProgram.Native("etcdctl"), alone = $"127.0.0.1:{a.Plan.ClientPort}";
         Assert.Equal("k\nold\n", Read(ours, alone, "30s").Succeeded().Output);
         Assert.Equal("", Read(ours, $"{alone},127.0.0.1:{b.Plan.ClientPort}", "1s").Output);
         string deliberate = Request("POST /v3/kv/range", OldKey, "Grpc-Metadata-Etcd-This-Member: true");
@@ -117,7 +117,7 @@ public sealed class MemberStateTests
         await LaunchAloneAsync(a);
         string[][] commands = [["lock", "--ttl=5", "name", "true"], ["snapshot", "save", Path.Combine(a.Plan.Folder, "saved.db")]];
         Task<ToolResult[]> waiting = Task.WhenAll(commands.Select(command => Task.Run(() => RealTool.Run(
-            OurProgram.Path("etcdctl"), [$"--endpoints=127.0.0.1:{a.Plan.ClientPort}", "--command-timeout=50s", .. command]))));
+            OurProgram.Native("etcdctl"), [$"--endpoints=127.0.0.1:{a.Plan.ClientPort}", "--command-timeout=50s", .. command]))));
         await Task.Delay(TimeSpan.FromSeconds(6)); // Longer than the lock's TTL.
         b.Launch();
         Assert.All(await waiting, static result => result.Succeeded());

@@ -10,7 +10,7 @@ public class KeyIndexProperties
         { "random", 1 }, { "ascending", 2 }, { "descending", 3 }, { "nested prefixes", 4 }, { "long", 5 }, { "mixed", 6 }, { "mixed", 7 },
     };
 
-    [Theory]
+    [Theory, SystemTest]
     [MemberData(nameof(Runs))]
     public void AnyChanges_TreeAndDictionary_Agree(string keys, int seed)
     {

@@ -2,19 +2,16 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using Xunit.v3;
 
-[assembly: Etcd.TestKit.NoProcesses]
+namespace Etcd.TestKit.Tiers;
 
-namespace Etcd.TestKit;
-
-/// <summary>Under <c>./dev test --quick</c>, fails a test during which a child process ends. Every test project compiles
-/// this file.</summary>
+/// <summary>In the local tier, fails a test during which a child process ends. Every test project has this attribute.</summary>
 /// <remarks>The signal shows every way to start a process, in tests and in the product.</remarks>
 [AttributeUsage(AttributeTargets.Assembly)]
-internal sealed class NoProcessesAttribute : BeforeAfterTestAttribute
+public sealed class NoProcessesAttribute : BeforeAfterTestAttribute
 {
     // Kept, because a registration that is collected ends.
     private static readonly PosixSignalRegistration? s_children =
-        Environment.GetEnvironmentVariable("ETCD_TEST_SIZE") == "quick" && !OperatingSystem.IsWindows()
+        Tier.IsLocal && !OperatingSystem.IsWindows()
             ? PosixSignalRegistration.Create(PosixSignal.SIGCHLD, static _ => Volatile.Write(ref s_sawChild, 1))
             : null;
 
@@ -24,5 +21,5 @@ internal sealed class NoProcessesAttribute : BeforeAfterTestAttribute
 
     public override void After(MethodInfo methodUnderTest, IXunitTest test) => Assert.True(
         Interlocked.Exchange(ref s_sawChild, 0) == 0,
-        "this test, or one that ran beside it, has started a process; add that test to tests/quick.txt, so that --quick leaves it out");
+        "this test, or one that ran beside it, has started a process; mark that test [SystemTest]");
 }

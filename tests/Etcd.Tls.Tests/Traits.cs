@@ -1,0 +1,3 @@
+// How ./dev test runs this project (docs/internals/tests.md#traits).
+[assembly: Trait("Minutes", "1")]
+[assembly: Trait("Needs", "etcd:etcd-server openssl unshare:util-linux @etcd-3.5")]

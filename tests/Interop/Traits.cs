@@ -1,0 +1,5 @@
+// How ./dev test runs this project (docs/internals/tests.md#traits).
+[assembly: SystemTest]
+[assembly: Trait("Runs", "Alone")]
+[assembly: Trait("Needs", "curl discovery.etcd.io:etcd-discovery etcd:etcd-server etcdctl:etcd-client openssl python3-etcd")]
+[assembly: Trait("Needs", "unshare:util-linux @etcd-3.5 @openssl-3.5")]

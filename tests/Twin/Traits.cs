@@ -1,0 +1,5 @@
+// How ./dev test runs this project (docs/internals/tests.md#traits).
+[assembly: SystemTest]
+[assembly: Trait("Network", "Private")]
+[assembly: Trait("Minutes", "2")]
+[assembly: Trait("Needs", "ip:iproute2 openssl @etcd-3.5")]

@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Store.Membership;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 
 namespace Etcd.Server.Tests.Clusters;
@@ -73,6 +74,9 @@ public sealed class LeaderChangeTests
     {
         await cluster.StartAsync("a", "b", "c");
         Member leader = await cluster.WaitForLeaderAsync();
-        return (leader, cluster.Running.Values.First(member => member != leader));
+        Member follower = cluster.Running.Values.First(member => member != leader);
+        // A write is proposed again only if its member knows the features of the old and the new leader.
+        await Wait.UntilAsync(() => cluster.Running.Values.All(member => follower.ConditionOf(member.MemberId).IsOurs == true));
+        return (leader, follower);
     }
 }

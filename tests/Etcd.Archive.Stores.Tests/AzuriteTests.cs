@@ -3,7 +3,6 @@ using System.Text.Json;
 using Etcd.Archive.Stores.AzureBlob;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Archive.Stores.Tests;
 
@@ -15,7 +14,7 @@ public sealed class AzuriteTests : BucketContract, IClassFixture<SharedServer<Az
 
     private readonly SharedServer<Azurite> _shared;
     private readonly ScriptedHttpServer _issuer;
-    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
+    private readonly SkippingClock _clock = new(DateTimeOffset.UtcNow);
     private int _expiredTokens;
 
     public AzuriteTests(SharedServer<Azurite> shared) => (_shared, _issuer) = (shared, new ScriptedHttpServer(Issue));

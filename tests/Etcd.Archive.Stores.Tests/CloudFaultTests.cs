@@ -1,10 +1,8 @@
-using System.Diagnostics;
 using System.Globalization;
 using Etcd.Archive.Forks;
 using Etcd.Archive.Stores.Rest;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
-using Microsoft.Extensions.Time.Testing;
 using static Etcd.TestKit.Fakes.GoogleMock;
 using static Etcd.TestKit.Fakes.ScriptedHttpServer;
 
@@ -15,7 +13,7 @@ public sealed class CloudFaultTests : IDisposable
 {
     private const string Azure = "azblob", Google = "gs";
 
-    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
+    private readonly SkippingClock _clock = new(DateTimeOffset.UtcNow);
     private readonly ScriptedHttpServer _bucket, _issuer;
     private Func<Request, string> _respond = static _ => "";
     private Func<string?> _issuerFault = static () => null;
@@ -139,12 +137,12 @@ public sealed class CloudFaultTests : IDisposable
     [Fact, SystemTest]
     public async Task Create_GoogleAllowsOneWriteASecondToAName_PassesTheProbe()
     {
-        var sinceProbe = new Stopwatch();
+        double? probedAt = null;
         using IObjectStore store = Open(Google, request =>
         {
-            if (request.IsProbe && sinceProbe.IsRunning)
-                return sinceProbe.ElapsedMilliseconds < 950 ? Reject(429, "rateLimitExceeded") : Taken;
-            sinceProbe.Start();
+            if (request.IsProbe && probedAt is not null)
+                return _clock.Seconds - probedAt < 0.95 ? Reject(429, "rateLimitExceeded") : Taken;
+            probedAt ??= _clock.Seconds;
             return Created(request);
         });
         Assert.True(await store.CreateAsync("a", new byte[1], Token));

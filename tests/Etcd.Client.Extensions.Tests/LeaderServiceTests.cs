@@ -53,7 +53,7 @@ public sealed class LeaderServiceTests(SharedServer server)
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration["ConnectionStrings:store"] = server.Etcd.ConnectionString;
         builder.Logging.AddProvider(_log).AddFilter("Microsoft", LogLevel.None);
-        builder.Services.AddEtcdClient("store").AddSingleton(_terms).AddSingleton(_log).AddSingleton<TimeProvider, SkippingClock>();
+        builder.Services.AddEtcdClient("store").AddSingleton(_terms).AddSingleton(_log).AddSingleton<TimeProvider>(new SkippingClock());
         foreach (string election in elections)
             builder.Services.AddEtcdLeaderService<Work>(election, s_options);
         IHost host = builder.Build();

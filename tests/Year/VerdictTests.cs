@@ -1,6 +1,6 @@
 namespace Year;
 
-/// <summary>The checks of the year find what they are there for. These need no server, so they run with every <c>./dev test</c>.</summary>
+/// <summary>The checks of the year find what they are there for. These need no server, so CI runs them.</summary>
 public sealed class VerdictTests
 {
     private readonly Ledger _ledger = new();

@@ -216,7 +216,7 @@ public sealed class Member : IMember, IAsyncDisposable
         // What clients and other members ask for beside reads and writes.
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _choice.Calls,
             _retirement, options, observer, capabilities, clock);
-        _downgrades = new DowngradeCalls(cluster, capabilities, _proposer, ReadBarrierAsync);
+        _downgrades = new DowngradeCalls(cluster, capabilities, versions, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
             ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));

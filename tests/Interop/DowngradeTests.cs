@@ -19,16 +19,45 @@ public sealed class DowngradeTests
         member.Ctl.Run("put", "k", "v");
         await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{from}.0\"");
 
-        RealTool.Run(OurProgram.Native("etcdctl"), [$"--endpoints={member.Endpoint}", "downgrade", "enable", target]).Succeeded();
+        RunDowngrade(member, "enable", target);
 
         await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{target}.0\",\"storage\":\"{storage}\"");
         foreach (string program in (string[])[EtcdProgram.Ours, target == "3.4" ? EtcdProgram.Debian() : go35, go35])
         {
-            member.Stop();
-            member.Launch(program);
-            member.WaitUntilServing();
+            Replace(member, program);
             Assert.Equal("v", member.Ctl.Run("get", "k", "--print-value-only").Trim());
         }
+    }
+
+    [Theory]
+    [InlineData("3.5")]
+    [InlineData("3.4")]
+    public async Task Cancel_AtVersion34_GivesBackTheVersionThatGoLeft(string version)
+    {
+        string go = version == "3.4" ? EtcdProgram.Debian() : RealTool.RequireEtcd35("etcd");
+        using var folder = new TempDirectory();
+        using var member = EtcdProcess.StartNew(folder, go);
+        await AgreedVersion.WaitAsync(member.Endpoint);
+        Replace(member, EtcdProgram.Ours);
+        if (version == "3.5")
+            RunDowngrade(member, "enable", "3.4");
+        await WaitForVersionsAsync(member, "\"etcdcluster\":\"3.4.0\"");
+
+        RunDowngrade(member, "cancel");
+
+        await WaitForVersionsAsync(member, $"\"etcdcluster\":\"{version}.0\"");
+        Replace(member, go);
+        member.Ctl.Run("put", "k", "v");
+    }
+
+    private static void RunDowngrade(EtcdProcess member, params string[] arguments) =>
+        RealTool.Run(OurProgram.Native("etcdctl"), [$"--endpoints={member.Endpoint}", "downgrade", .. arguments]).Succeeded();
+
+    private static void Replace(EtcdProcess member, string program)
+    {
+        member.Stop();
+        member.Launch(program);
+        member.WaitUntilServing();
     }
 
     private static async Task WaitForVersionsAsync(EtcdProcess member, string expected)

@@ -43,6 +43,26 @@ public static class Wait
         return value;
     }
 
+    /// <summary>Waits until a server accepts a call, for example once it listens or has a leader. Other exceptions pass.</summary>
+    public static async Task<T> WhileThrowsAsync<T, TException>(Func<Task<T>> call, Func<TException, bool> isTooEarly)
+        where TException : Exception
+    {
+        T result = default!;
+        await UntilAsync(async () =>
+        {
+            try
+            {
+                result = await call();
+                return null;
+            }
+            catch (TException failure) when (isTooEarly(failure))
+            {
+                return failure.Message;
+            }
+        });
+        return result;
+    }
+
     /// <summary>Waits for a text in a log, whose lines arrive a little after what they report.</summary>
     public static void ForText(Func<string> log, string text) => Until(() => log().Contains(text, StringComparison.Ordinal), text, log);
 

@@ -2,6 +2,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Membership;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Proposals;
+using Etcd.Server.Versions;
 using Etcd.Store.Apply;
 using Etcd.Store.Membership;
 using Action = Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction;
@@ -10,7 +11,8 @@ namespace Etcd.Server.Membership;
 
 /// <summary>Maintenance.Downgrade (docs/formats/api.md#maintenance): allows members of the minor version below to join.</summary>
 internal sealed class DowngradeCalls(
-    Cluster cluster, ClusterCapabilities capabilities, Proposer proposer, Func<CancellationToken, ValueTask> readBarrier)
+    Cluster cluster, ClusterCapabilities capabilities, VersionMonitor versions, Proposer proposer,
+    Func<CancellationToken, ValueTask> readBarrier)
 {
     /// <returns>The version as Downgrade answers it: major.minor.</returns>
     public async ValueTask<string> RunAsync(Action action, string version, CancellationToken cancellationToken)
@@ -21,17 +23,23 @@ internal sealed class DowngradeCalls(
             CheckFormat(version);
         if (cluster.Current.Version is not { } current)
             throw new EtcdException(EtcdError.ClusterVersionNotFoundDuringDowngrade);
-        if (action != Action.Cancel)
-        {
-            await readBarrier(cancellationToken); // Whether a downgrade is possible is the cluster's to say, not this member's.
+        await readBarrier(cancellationToken); // Whether a downgrade is possible is the cluster's to say, not this member's.
+        if (action == Action.Cancel)
+            await CancelAsync(cancellationToken);
+        else
             Validate(current, version);
-        }
         if (action == Action.Enable)
             await SetAsync(new DowngradeInfoSetRequest { Enabled = true, Ver = Normal(version) }, cancellationToken);
-        // Etcd 3.4 knows no downgrades, and crashes when it applies such an entry.
-        else if (action == Action.Cancel && (current >= ClusterVersion.V35 || cluster.Current.Downgrade.Enabled))
-            await SetAsync(new DowngradeInfoSetRequest { Enabled = false }, cancellationToken);
         return $"{current.Major}.{current.Minor}";
+    }
+
+    private async ValueTask CancelAsync(CancellationToken cancellationToken)
+    {
+        // Etcd 3.4 knows no downgrades, and crashes when it applies such an entry.
+        if (cluster.Current.Version >= ClusterVersion.V35 || cluster.Current.Downgrade.Enabled)
+            await SetAsync(new DowngradeInfoSetRequest { Enabled = false }, cancellationToken);
+        if (cluster.Current.Version < ClusterVersion.V35 && await versions.UndoDowngradeTo34Async(cancellationToken) is { } error)
+            throw new EtcdException(error);
     }
 
     private static void CheckFormat(string version)

@@ -83,6 +83,19 @@ internal sealed class VersionMonitor(
             _beforeDowngrade = target < ClusterVersion.V35 ? null : new(target with { Minor = target.Minor + 1 });
     }
 
+    /// <summary>Raises the version that a downgrade to 3.4 has lowered. Any member may call it, because the leader no longer knows of
+    /// that downgrade.</summary>
+    public async Task<EtcdError?> UndoDowngradeTo34Async(CancellationToken cancellationToken)
+    {
+        if (!cluster.HasDowngradeRecord || options.MaxClusterVersion < ClusterVersion.V35)
+            return null;
+        if ((await questions.SurveyAsync(memberId, cluster.Current, cancellationToken)).AllKnowV35)
+            return await proposals.SetVersionV2Async(ClusterVersion.V35.ToString(), cancellationToken);
+        return new EtcdError(
+            StatusCode.FailedPrecondition,
+            "etcdserver: a member is down or runs etcd 3.4, so the cluster version stays 3.4; run this server on every member first");
+    }
+
     /// <summary>The cluster speaks the lower version at once, so that members of that version may take over one by one; when all did,
     /// the job is done.</summary>
     private async Task DowngradeAsync(ClusterVersion target, SurveyResult found, LeaderTerm term)
@@ -91,7 +104,12 @@ internal sealed class VersionMonitor(
         // Etcd 3.4 knows no downgrades, so it would never end one. The snapshot for the lowered version hides both entries from it.
         bool endsAtOnce = !isLowered && target < ClusterVersion.V35 && found.AllKnowV35 && options.HoldClusterVersion;
         if (endsAtOnce || (isLowered && found.IsComplete && found.Highest == target))
-            Report(await proposals.CancelDowngradeAsync(term), "failed to cancel the finished downgrade");
+        {
+            EtcdError? refused = await proposals.CancelDowngradeAsync(term);
+            Report(refused, "failed to cancel the finished downgrade");
+            if (refused is not null)
+                return;
+        }
         if (!isLowered)
             await SetAsync(target, found, term);
     }

@@ -10,16 +10,21 @@ namespace Etcd.Server.Versions;
 /// <summary>Proposes what members tell each other about the cluster, in both dialects.</summary>
 internal sealed class VersionProposals(Proposer proposer, RequestIdGenerator ids)
 {
+    private const string VersionKey = "/0/version";
+
     public async Task<EtcdError?> PutV2Async(string path, string value, CancellationToken cancellationToken)
     {
         ulong id = ids.Next();
         return (await proposer.ProposeRawAsync(id, EncodePut(id, path, value), cancellationToken)).Error;
     }
 
+    public Task<EtcdError?> SetVersionV2Async(string version, CancellationToken cancellationToken) =>
+        PutV2Async(VersionKey, version, cancellationToken);
+
     public async Task<EtcdError?> SetVersionV2Async(string version, LeaderTerm term)
     {
         ulong id = ids.Next();
-        return (await proposer.ProposeRawAsLeaderAsync(id, EncodePut(id, "/0/version", version), term)).Error;
+        return (await proposer.ProposeRawAsLeaderAsync(id, EncodePut(id, VersionKey, version), term)).Error;
     }
 
     public async Task<EtcdError?> SetVersionAsync(string version, LeaderTerm term) =>

@@ -155,6 +155,9 @@ public sealed class Cluster
         Change(static (view, version) => view with { Version = version }, version, inDatabase, MembershipBuckets.Store);
     }
 
+    /// <summary>Whether a downgrade was ever started or cancelled. Its record stays after its end.</summary>
+    public bool HasDowngradeRecord => MembershipBuckets.HasDowngradeRecord(_backend);
+
     /// <summary>A downgrade was started or cancelled. Not part of the v2 store.</summary>
     public void SetDowngrade(DowngradeInfo downgrade, bool inDatabase)
     {

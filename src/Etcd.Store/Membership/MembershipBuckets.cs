@@ -32,6 +32,8 @@ internal static class MembershipBuckets
             : throw Corrupt("cluster", "a cluster version that is not a version");
     }
 
+    public static bool HasDowngradeRecord(IBackend backend) => backend.Get(Bucket.Cluster, s_downgradeKey) is not null;
+
     public static DowngradeInfo LoadDowngrade(IBackend backend) =>
         backend.Get(Bucket.Cluster, s_downgradeKey) is { Length: > 0 } json ? DecodeDowngrade(json) : DowngradeInfo.None;
 

@@ -32,6 +32,29 @@ public sealed class DowngradeTests
         await cluster.AssertSameStateAsync();
     }
 
+    [Fact]
+    public async Task Cancel_AfterADowngradeTo34_RaisesTheVersionOnceAllMembersRespond()
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { MaxClusterVersion = ClusterVersion.V35 } };
+        await cluster.StartAsync("a", "b", "c");
+        await Wait.UntilAsync(() => Everywhere(cluster, ClusterVersion.V35));
+        await Wait.WhileThrowsAsync(() => AskAsync(Action.Validate), static (EtcdException _) => true);
+        await AskAsync(Action.Enable);
+        await Wait.UntilAsync(() => Everywhere(cluster, new ClusterVersion(3, 4, 0)));
+        await cluster.StopAsync("c");
+        await cluster["a"].PutSoonAsync("k");
+
+        EtcdException rejection = await Assert.ThrowsAsync<EtcdException>(() => AskAsync(Action.Cancel));
+        Assert.Contains("a member is down", rejection.Message, StringComparison.Ordinal);
+        await (await cluster.StartOneAsync("c", TestCluster.InitialCluster("a", "b", "c"))).Ready;
+        await AskAsync(Action.Cancel, "c");
+
+        await Wait.UntilAsync(() => Everywhere(cluster, ClusterVersion.V35));
+        await cluster.AssertSameStateAsync();
+
+        Task<string> AskAsync(Action action, string name = "a") => cluster[name].DowngradeAsync(action, "3.4", default).AsTask();
+    }
+
     /// <summary>A member that is cut off cannot know what the cluster allows.</summary>
     [Fact]
     public async Task Validate_WithoutQuorum_HasNoAnswer()

@@ -12,10 +12,6 @@ internal static class MemberVersions
     /// <summary>The version that all members agreed on; <c>not_decided</c> before the first leader has decided.</summary>
     public static string Cluster(IMember member) => member.Cluster.Current.Version?.ToString() ?? "not_decided";
 
-    /// <summary>Schema of the database file. Up to 3.5 it is empty, except in a downgrade, where operators wait for it.</summary>
-    public static string Storage(IMember member) => StorageVersion.Read(member.Backend) switch
-    {
-        "" when member.Cluster.Current.Downgrade.Enabled => Cluster(member),
-        var stored => stored,
-    };
+    /// <summary>Schema of the database file.</summary>
+    public static string Storage(IMember member) => StorageVersion.Reported(member.Backend, member.Cluster.Current);
 }

@@ -30,7 +30,7 @@ internal sealed class PeerAnswers(
     public PeerVersions Versions => new(
         MemberOptions.ServerVersion,
         rooms.Cluster.Current.Version?.ToString() ?? "not_decided",
-        StorageVersion.Read(rooms.Backend))
+        StorageVersion.Reported(new(rooms.Backend), rooms.Cluster.Current))
     {
         Features = [.. Feature.Own.Select(static feature => feature.Name)],
     };

@@ -14,6 +14,13 @@ public static class StorageVersion
     /// <inheritdoc cref="Read(IBackend)"/>
     public static string Read(ReadOnlyBackend backend) => Decode(backend.Get(Bucket.Meta, s_key));
 
+    /// <summary>What a member reports. Up to 3.5 it is empty, except in a downgrade, where operators wait for it.</summary>
+    public static string Reported(ReadOnlyBackend backend, ClusterView cluster) => Read(backend) switch
+    {
+        "" when cluster is { Downgrade.Enabled: true, Version: { } version } => version.ToString(),
+        var stored => stored,
+    };
+
     public static void Write(IBackend backend, ClusterVersion version) =>
         backend.Put(Bucket.Meta, s_key, Encoding.ASCII.GetBytes((version with { Patch = 0 }).ToString()));
 

@@ -169,7 +169,8 @@ public sealed class Member : IMember, IAsyncDisposable
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
-            MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, clock, log.For("server/publisher"));
+            MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, _applied,
+            clock, log.For("server/publisher"));
         var hashes = new PeerHashes(
             MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, clock, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(

@@ -8,6 +8,7 @@ internal sealed class AppliedPosition
     private ulong _index;
     private ulong _term;
     private ulong _firstOfTerm;
+    private ulong _snapshotIndex;
 
     /// <summary>Everything up to here is applied and visible to readers.</summary>
     public ulong Index => Volatile.Read(ref _index);
@@ -17,6 +18,13 @@ internal sealed class AppliedPosition
 
     /// <summary>The first index that this run has applied in <see cref="Term"/>. It changes before the term does.</summary>
     public ulong FirstOfTerm => Volatile.Read(ref _firstOfTerm);
+
+    /// <summary>Of the last snapshot that this run has received and applied; 0 before the first.</summary>
+    public ulong SnapshotIndex
+    {
+        get => Volatile.Read(ref _snapshotIndex);
+        set => Volatile.Write(ref _snapshotIndex, value);
+    }
 
     /// <summary>Notes the term of the entry or snapshot that was just applied.</summary>
     public void NoteTerm(ulong term, ulong index)

@@ -90,6 +90,7 @@ internal sealed class ApplyLoop(
         effects.StateReplaced(snapshot.Metadata.Index);
         Audit?.StateReplaced(snapshot.Metadata.Index);
         applied.NoteTerm(snapshot.Metadata.Term, snapshot.Metadata.Index);
+        applied.SnapshotIndex = snapshot.Metadata.Index;
         return snapshot.Metadata.Index;
     }
 

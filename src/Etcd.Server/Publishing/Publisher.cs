@@ -2,13 +2,16 @@ using System.Text;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Applying;
 using Etcd.Server.Versions;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Publishing;
 
 /// <summary>Tells the cluster this member's name and client URLs, in the words that all its members understand.</summary>
-internal sealed class Publisher(ulong memberId, ulong clusterId, MemberOptions options, VersionProposals proposals, ClusterDialect dialect, Cluster cluster, TimeProvider clock, Logger log)
+internal sealed class Publisher(
+    ulong memberId, ulong clusterId, MemberOptions options, VersionProposals proposals, ClusterDialect dialect, Cluster cluster,
+    AppliedPosition applied, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_retry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
@@ -22,7 +25,14 @@ internal sealed class Publisher(ulong memberId, ulong clusterId, MemberOptions o
         while (true)
         {
             FailPoint.Reach("beforePublishing");
-            EtcdError? refused = await TryPublishAsync(stopping);
+            ulong snapshot = applied.SnapshotIndex;
+            Task<EtcdError?> attempt = TryPublishAsync(stopping);
+            while (!attempt.IsCompleted && applied.SnapshotIndex == snapshot)
+                await Task.WhenAny(attempt, Task.Delay(s_retry, clock, CancellationToken.None));
+            // An entry inside the leader's snapshot is never applied here, so the member would not serve until the proposal's timeout.
+            if (!attempt.IsCompleted)
+                continue;
+            EtcdError? refused = await attempt;
             if (refused is null)
                 break;
             log.Warn("failed to publish local member to cluster through raft", ("error", refused.Message));

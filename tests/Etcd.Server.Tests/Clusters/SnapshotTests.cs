@@ -1,5 +1,6 @@
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
 using Etcd.Server.Feed;
 using Etcd.Store.Membership;
 using Etcd.TestKit;
@@ -73,6 +74,30 @@ public sealed class SnapshotTests
         }
         Assert.InRange(most, Budget / 4, Budget);
         await Wait.UntilAsync(() => lines.Heads.Any(static head => head.Message == "saved snapshot"), "no snapshot was saved");
+    }
+
+    [Fact]
+    public async Task Start_ItsOwnAttributesArriveInASnapshot_ServesWithoutWaitingForTheirTimeout()
+    {
+        await using TestCluster cluster = NewCluster();
+        await cluster.StartAsync("a", "b", "c");
+        Member leader = await cluster.WaitForLeaderAsync();
+        (string name, Member lagging) = cluster.Running.First(pair => pair.Value != leader);
+        await cluster.StopAsync(name);
+        cluster.Network.Loses = message => message.To == lagging.MemberId && message.Type != MessageType.Heartbeat;
+        // A proposal's timeout grows with the election timeout.
+        Member back = await cluster.StartOneAsync(
+            name, "", settings: static options => options with { ClientUrls = ["http://new:1"], ElectionTimeout = Wait.Limit });
+        await Wait.UntilAsync(() => leader.Cluster.Current.Find(back.MemberId)!.ClientUrls.Contains("http://new:1"));
+        cluster.Network.CutOff(back.MemberId);
+        for (int i = 0; i < 200; i++)
+            await leader.PutSoonAsync($"k{i}");
+
+        cluster.Network.Loses = static _ => false;
+        cluster.Network.Reconnect(back.MemberId);
+
+        await back.Ready.WaitAsync(Wait.Limit);
+        Assert.True(cluster.Network.SnapshotsDelivered > 0);
     }
 
     [Fact]

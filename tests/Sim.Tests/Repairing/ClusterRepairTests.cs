@@ -50,7 +50,9 @@ public sealed class ClusterRepairTests
     [Fact]
     public void Damage_WhileTheKeysSourceIsSealed_IsRepairedOnlyAfterwards()
     {
-        var secrets = new SecretCluster(settings: static options => options with { ScrubInterval = TimeSpan.FromSeconds(1) });
+        // No snapshot may become due: its commit would meet the damaged pages, which stops a member.
+        var secrets = new SecretCluster(
+            settings: static options => options with { ScrubInterval = TimeSpan.FromSeconds(1), SnapshotCount = 10_000 });
         SimMember hit = secrets.Members[1];
         secrets.WriteSecrets();
         secrets.SwitchOn();

@@ -31,10 +31,10 @@ internal sealed class ResponseJson : IDisposable
     {
         (_output, _messageBytes, _isPart) = (output, messageBytes, isPart);
         _json = new Utf8JsonWriter(output, GatewayJson.Compact);
-        _message = new OpenMessage(type, messageBytes, List: null);
+        _message = new OpenMessage(JsonField.Of(type), messageBytes, List: null);
         _json.WriteStartObject();
         if (isPart)
-            _json.WriteStartObject("result");
+            _json.WriteStartObject("result"u8);
     }
 
     /// <summary>The whole message is written.</summary>
@@ -94,21 +94,21 @@ internal sealed class ResponseJson : IDisposable
     {
         var reader = new WireReader(bytes);
         reader.TryReadTag(out int fieldNumber, out WireType layout);
-        Invariant.Holds(layout is WireType.Varint or WireType.LengthDelimited, $"field {fieldNumber} of {_message.Type.Name} has wire type {layout}");
-        FieldDescriptor? field = _message.Type.FindFieldByNumber(fieldNumber);
+        Invariant.Holds(layout is WireType.Varint or WireType.LengthDelimited, $"field {fieldNumber} of a response has wire type {layout}");
+        _message.Fields.TryGetValue(fieldNumber, out JsonField? field);
         ulong number = reader.ReadPackedVarint(); // The value, or its length.
-        int wholeBytes = layout == WireType.LengthDelimited && field is null or { FieldType: FieldType.String } ? (int)number : 0;
+        int wholeBytes = layout == WireType.LengthDelimited && field?.Descriptor.FieldType is null or FieldType.String ? (int)number : 0;
         if (bytes.Length - reader.Position < wholeBytes)
             return false;
         _position += reader.Position + wholeBytes;
-        if (field is null || (number == 0 && !field.IsRepeated && !field.HasPresence))
+        if (field is null || (number == 0 && !field.IsRepeated && !field.Descriptor.HasPresence))
             return true;
         WriteName(field);
         WriteValue(field, number, bytes.Slice(reader.Position, wholeBytes));
         return true;
     }
 
-    private void WriteName(FieldDescriptor field)
+    private void WriteName(JsonField field)
     {
         if (field == _message.List)
             return;
@@ -120,21 +120,23 @@ internal sealed class ResponseJson : IDisposable
         _message.List = field;
     }
 
-    private void WriteValue(FieldDescriptor field, ulong number, ReadOnlySpan<byte> text)
+    private void WriteValue(JsonField field, ulong number, ReadOnlySpan<byte> text)
     {
-        switch (field.FieldType)
+        switch (field.Descriptor.FieldType)
         {
             case FieldType.Message:
                 _json.WriteStartObject();
                 _outer.Push(_message);
-                _message = new OpenMessage(field.MessageType, _position + (int)number, List: null);
+                _message = new OpenMessage(field.Fields, _position + (int)number, List: null);
                 break;
             case FieldType.Bytes when number > 0: _valueBytesLeft = (int)number; break;
             case FieldType.Bytes or FieldType.String: _json.WriteStringValue(Encoding.UTF8.GetString(text)); break;
             case FieldType.Bool: _json.WriteBooleanValue(number != 0); break;
             case FieldType.Int64: WriteQuoted((long)number); break;
             case FieldType.UInt64: WriteQuoted(number); break;
-            case FieldType.Enum when field.EnumType.FindValueByNumber((int)number) is { } named: _json.WriteStringValue(named.Name); break;
+            case FieldType.Enum when field.Descriptor.EnumType.FindValueByNumber((int)number) is { } named:
+                _json.WriteStringValue(named.Name);
+                break;
             default: _json.WriteNumberValue((long)number); break;
         }
     }
@@ -157,5 +159,5 @@ internal sealed class ResponseJson : IDisposable
 
     /// <param name="End">Position in the response at which it ends.</param>
     /// <param name="List">The repeated field whose array is open.</param>
-    private record struct OpenMessage(MessageDescriptor Type, int End, FieldDescriptor? List);
+    private record struct OpenMessage(Dictionary<int, JsonField> Fields, int End, JsonField? List);
 }

@@ -312,8 +312,7 @@ archive() { tar --create --sort=name --format=gnu --owner=root:0 --group=root:0 
 add_bills() { find "$into" -maxdepth 1 -name "$1" | "$packaging/bom.sh" "$release" "${@:2}"; }
 
 describe_packages() {
-  local arch spec projects=("${programs[@]/#/apps/}")
-  projects=("${projects[@]/%//obj/project.assets.json}")
+  local arch spec projects=(apps/{etcd,etcdctl,etcdutl,cfssl,cfssljson}/obj/project.assets.json)
   add_bills 'etcd_*.deb' "${projects[@]}"
   add_bills 'etcd-*.rpm' "${projects[@]}"
   add_bills 'etcd-*.tar.gz' "${projects[@]}"

@@ -106,17 +106,18 @@ build_projects() {
 # Compiles the programs that the chosen tests start to machine code, in out/tests. Other tests run meanwhile, so the libraries stay as they
 # were built. A program whose sources have not changed is not compiled again.
 compile_programs() {
-  local project wanted builds
+  local project wanted builds fail_points
   builds=$(for project in $system_projects; do trait_of "$project" Builds; done)
   # Beside the compiler to machine code, which often uses only one core. This build has folders of its own.
   if [[ $builds == *FailPoints* ]]; then publish_with_fail_points; fi &
+  fail_points=$!
   # In this order, because etcdctl contains etcdutl.
   wanted=$(for project in $system_projects; do programs_of "$project"; done | sed 's/etcdctl/& etcdutl/' | xargs -n 1 | sort -ru | xargs)
   if [ -n "$wanted" ] && [ -z "${ETCD_TEST_JIT:-}${ETCD_PUBLISHED_PROGRAMS:-}" ]; then
     [ -n "$(c_linker)" ] || fail "these tests need machine code: install gcc, or add --jit"
     publish_into out/tests "$(runtime_id)" "$wanted" -p:BuildProjectReferences=false
   fi
-  wait $!
+  wait $fail_points
   if [[ $builds == *AllPrograms* && $tier == long && -z ${ETCD_TEST_NO_TRIALS:-} ]]; then cmd_publish; fi
 }
 

@@ -17,7 +17,8 @@ internal static class OurTool
         Published("cfssljson", arguments, input) ?? Run(console => global::Cfssljson.CfssljsonProgram.Run(arguments, console), input);
 
     /// <summary>The built program, for pipes and signals.</summary>
-    public static string PathOf(string name) => OurProgram.FindPublished(name) ?? OurProgram.Jit(name);
+    public static string PathOf(string name) =>
+        OurProgram.FindPublished(name) ?? (name == "cfssl-certinfo" ? $"{OurProgram.Jit("cfssl")}-certinfo" : OurProgram.Jit(name));
 
     private static ToolResult? Published(string name, string[] arguments, string input) =>
         OurProgram.FindPublished(name) is { } path ? RealTool.Run(path, arguments, input) : null;

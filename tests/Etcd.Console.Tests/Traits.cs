@@ -1,4 +1,4 @@
 // How ./dev test runs this project (docs/internals/tests.md#traits).
 [assembly: SystemTest]
 [assembly: Trait("Minutes", "4")]
-[assembly: Trait("Needs", "chromium node:nodejs")]
+[assembly: Trait("Needs", "chromium node:nodejs systemd")]

@@ -1,3 +1,3 @@
 // How ./dev test runs this project (docs/internals/tests.md#traits).
 [assembly: Trait("Minutes", "1")]
-[assembly: Trait("Needs", "etcd:etcd-server etcdctl:etcd-client @etcd-3.5")]
+[assembly: Trait("Needs", "etcd:etcd-server etcdctl:etcd-client systemd @etcd-3.5")]

@@ -81,14 +81,8 @@ public sealed class RevocationTests : IDisposable
         string leaf = MakeLeaf("leaf");
         string[] arguments =
             ["ocspsign", "-ca", Path("ca.pem"), "-responder", Path("ca.pem"), "-responder-key", Path("ca-key.pem"), "-cert", leaf, .. status.Split(' ')];
-        for (int attempt = 0; ; attempt++)
-        {
-            string their = OcspText(DebianCfssl.Run(arguments).Succeeded().Output);
-            string our = OcspText(OurTool.Cfssl(arguments).Succeeded().Output);
-            if (their == our)
-                break;
-            Assert.True(attempt < 2, $"{their}\n{our}"); // The minute or the hour may have changed between the two.
-        }
+        (ToolResult theirs, ToolResult ours) = BothTools.RunAtOneTime(arguments);
+        Assert.Equal(OcspText(theirs.Succeeded().Output), OcspText(ours.Succeeded().Output));
     }
 
     [Fact]

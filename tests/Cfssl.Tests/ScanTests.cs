@@ -47,13 +47,9 @@ public sealed class ScanTests : IDisposable
     /// <summary>The original waits a second for a handshake, which a busy machine may need longer for.</summary>
     private static ToolResult ScanByTheOriginal(string[] arguments)
     {
-        const int Attempts = 20;
-        for (int attempt = 1; ; attempt++)
-        {
-            ToolResult result = DebianCfssl.Run(["scan", .. arguments]).Succeeded();
-            if (attempt == Attempts || !result.Output.Contains("timed out", StringComparison.Ordinal))
-                return result;
-        }
+        ToolResult? result = null;
+        Wait.Until(() => !(result = DebianCfssl.Run(["scan", .. arguments]).Succeeded()).Output.Contains("timed out"));
+        return result!;
     }
 
     [Fact]

@@ -87,26 +87,20 @@ public sealed class SignMatrixTests : IDisposable
     // True if both issued, false if both refused; anything else fails the test.
     private static bool Compare(string[] arguments, string label)
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            ToolResult theirs = DebianCfssl.Run(arguments);
-            ToolResult ours = OurTool.Cfssl(arguments);
-            Assert.True(theirs.ExitCode == ours.ExitCode, $"{label}: exit codes {theirs.ExitCode} and {ours.ExitCode}\n{theirs.Error}\n{ours.Error}");
-            Assert.True(StderrLines.Of(theirs.Error) == StderrLines.Of(ours.Error), $"{label}:\n{theirs.Error}\n{ours.Error}");
-            if (theirs.ExitCode != 0)
-                return false;
-            string their = CertificateFields.Member(theirs.Output, "cert");
-            string our = CertificateFields.Member(ours.Output, "cert");
-            Assert.True(
-                CertificateFields.Of(their).SequenceEqual(CertificateFields.Of(our)),
-                $"{label}:\n{string.Join('\n', CertificateFields.Of(their).Except(CertificateFields.Of(our)))}\nours:\n"
-                    + string.Join('\n', CertificateFields.Of(our).Except(CertificateFields.Of(their))));
-            Assert.Equal(CertificateFields.Member(theirs.Output, "csr"), CertificateFields.Member(ours.Output, "csr"));
-            // Both round the clock to a minute; a pair that straddles the half minute is made again.
-            if (CertificateFields.NotBefore(their) == CertificateFields.NotBefore(our))
-                return true;
-            Assert.True(attempt < 2, $"{label}: not before {CertificateFields.NotBefore(their)} and {CertificateFields.NotBefore(our)}");
-        }
+        (ToolResult theirs, ToolResult ours) = BothTools.RunAtOneTime(arguments);
+        Assert.True(theirs.ExitCode == ours.ExitCode, $"{label}: exit codes {theirs.ExitCode} and {ours.ExitCode}\n{theirs.Error}\n{ours.Error}");
+        Assert.True(StderrLines.Of(theirs.Error) == StderrLines.Of(ours.Error), $"{label}:\n{theirs.Error}\n{ours.Error}");
+        if (theirs.ExitCode != 0)
+            return false;
+        string their = CertificateFields.Member(theirs.Output, "cert");
+        string our = CertificateFields.Member(ours.Output, "cert");
+        Assert.True(
+            CertificateFields.Of(their).SequenceEqual(CertificateFields.Of(our)),
+            $"{label}:\n{string.Join('\n', CertificateFields.Of(their).Except(CertificateFields.Of(our)))}\nours:\n"
+                + string.Join('\n', CertificateFields.Of(our).Except(CertificateFields.Of(their))));
+        Assert.Equal(CertificateFields.Member(theirs.Output, "csr"), CertificateFields.Member(ours.Output, "csr"));
+        Assert.Equal((label, CertificateFields.NotBefore(their)), (label, CertificateFields.NotBefore(our)));
+        return true;
     }
 
     private (string Certificate, string Key) MakeCa(string name, string json)

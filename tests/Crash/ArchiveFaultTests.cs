@@ -18,7 +18,6 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 6, ProgressAfterRepair = 60, FaultsPerOutage = 5;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(90);
     private static readonly string s_url = RealS3.Url("crash");
 
     private readonly Random _random = new(RunLength.Seed);
@@ -106,7 +105,7 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
             await using Load load = await Load.StartAsync(cluster, Clients);
             for (int left = IsLong ? 3 * faults.Kinds : 2; left > 0; left--)
             {
-                await load.ProgressAsync(ProgressAfterRepair, s_limit);
+                await load.ProgressAsync(ProgressAfterRepair);
                 bool isOutage = faults.Struck % FaultsPerOutage == 1;
                 if (isOutage)
                     await minio.KillAsync();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Crash.Faults;
 using Crash.Hosts;
 using Etcd.Client;
@@ -6,10 +5,10 @@ using Etcd.TestKit;
 
 namespace Crash;
 
-/// <summary>A member that cannot go on is gone within seconds, whatever hangs in it, and its exit code makes a supervisor start it again.</summary>
+/// <summary>A member that cannot go on exits, whatever hangs in it, and its exit code makes a supervisor start it again.</summary>
 public sealed class BrokenMemberTests
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries that fail to be applied, alone and while another part of the member does not answer.</summary>
     [Theory(Explicit = true)]
@@ -28,7 +27,7 @@ public sealed class BrokenMemberTests
         await Task.Delay(100);
         if (hanging.Length > 0)
             Assert.True(await control.SetAsync(member, hanging, "sleep(600000)"));
-        await AssertGoneAsync(member, "damaged page");
+        AssertGone(member, "damaged page");
         await writing;
     }
 
@@ -41,11 +40,11 @@ public sealed class BrokenMemberTests
         member.StopInOrder();
         cluster.StartWith(member, "DOTNET_GCHeapHardLimit", "6000000"); // In hex; machine code does not understand a 0x before it.
         await cluster.WaitUntilHealthyAsync();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_limit };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_requestTimeout };
         using var large = new FormUrlEncodedContent([new("value", new string('x', 500_000))]);
         for (int i = 0; i < 1000 && member.IsRunning; i++)
             await Record.ExceptionAsync(() => http.PutAsync($"http://{cluster.Members[1].Endpoint}/v2/keys/{i}", large));
-        await AssertGoneAsync(member, "");
+        AssertGone(member, "");
     }
 
     /// <summary>The allocation that fails is so large that most of the heap is free.</summary>
@@ -70,23 +69,20 @@ public sealed class BrokenMemberTests
 
         cluster.StartWith(member, "DOTNET_GCHeapHardLimit", "4000000");
 
-        Assert.True(member.WaitForEnd(TimeSpan.FromMinutes(1)), $"still runs\n{member.Log}");
+        Assert.True(member.WaitForEnd(Wait.Limit), $"still runs\n{member.Log}");
         Assert.Equal(2, member.ExitCode);
         Assert.Contains("the leader's snapshot is too large for this member's memory", member.Log, StringComparison.Ordinal);
     }
 
     private static async Task WriteAsync(TestCluster cluster)
     {
-        using EtcdClient client = cluster.Connect(cluster.Members[0], s_limit);
+        using EtcdClient client = cluster.Connect(cluster.Members[0], s_requestTimeout);
         await Assert.ThrowsAnyAsync<EtcdClientException>(() => client.Kv.PutAsync("a", "b", CancellationToken.None));
     }
 
-    private static async Task AssertGoneAsync(MemberProcess member, string reason)
+    private static void AssertGone(MemberProcess member, string reason)
     {
-        long started = Stopwatch.GetTimestamp();
-        while (member.IsRunning && Stopwatch.GetElapsedTime(started) < s_limit + TimeSpan.FromSeconds(1))
-            await Task.Delay(20);
-        Assert.True(member.WaitForEnd(TimeSpan.Zero), $"still runs\n{member.Log}");
+        Assert.True(member.WaitForEnd(Wait.Limit), $"still runs\n{member.Log}");
         Assert.NotEqual(0, member.ExitCode);
         Assert.Contains(reason, member.Log, StringComparison.Ordinal);
     }

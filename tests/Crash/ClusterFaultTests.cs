@@ -15,8 +15,6 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
     /// <summary>Faults after which the history is judged and a new one begins, so that a long run does not fill the memory.</summary>
     private const int FaultsPerHistory = 36;
 
-    private static readonly TimeSpan s_progressLimit = TimeSpan.FromSeconds(60);
-
     [Fact]
     public async Task Faults_UnderLoad_LoseNothing()
     {
@@ -35,7 +33,7 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
             int goal = faults.Struck + (RunLength.Soak > TimeSpan.Zero ? FaultsPerHistory : faults.Kinds);
             while (faults.Struck < goal)
             {
-                await load.ProgressAsync(ProgressAfterRepair, s_progressLimit);
+                await load.ProgressAsync(ProgressAfterRepair);
                 await faults.StrikeAsync();
                 cluster.Repair();
             }
@@ -48,7 +46,7 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
     private async Task JudgeAsync(TestCluster cluster, Load load, string progress)
     {
         await cluster.WaitUntilHealthyAsync();
-        await load.ProgressAsync(ProgressAfterRepair, s_progressLimit);
+        await load.ProgressAsync(ProgressAfterRepair);
         IReadOnlyList<string> problems = [.. await load.FinishAsync(), .. await AuditCheck.JudgeAsync(cluster, load)];
         output.WriteLine($"{progress}: {load.Answered} answered, {load.Unanswered} not, {problems.Count} contradictions, disks {string.Join(", ", cluster.Members.Select(static member => member.Disk!.UsedMegabytes))} MB");
         Assert.True(problems.Count == 0, $"seed {RunLength.Seed}\n" + string.Join('\n', problems.Take(20)) + "\n" + cluster.Logs);

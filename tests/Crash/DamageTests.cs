@@ -13,8 +13,6 @@ public sealed class DamageTests(ITestOutputHelper output)
     private const int Members = 3, Clients = 4, Progress = 60, PageBytes = 4096, DamagesPerHistory = 40;
     private const string Repaired = "repaired the database";
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
-
     private readonly Random _random = new(RunLength.Seed);
 
     private enum Kind
@@ -38,7 +36,7 @@ public sealed class DamageTests(ITestOutputHelper output)
             await using Load load = await Load.StartAsync(cluster, Clients);
             for (int left = RunLength.Soak > TimeSpan.Zero ? DamagesPerHistory : Enum.GetValues<Kind>().Length; left > 0; left--)
             {
-                await load.ProgressAsync(Progress, s_limit);
+                await load.ProgressAsync(Progress);
                 await DamageAndWaitAsync(cluster, cluster.Members[_random.Next(Members)],
                     (Kind)(damages++ % Enum.GetValues<Kind>().Length));
             }
@@ -58,7 +56,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         {
             cluster.Replace(cluster.Members[member], program);
             await cluster.WaitUntilHealthyAsync();
-            await load.ProgressAsync(Progress, s_limit);
+            await load.ProgressAsync(Progress);
         }
         MemberProcess hit = cluster.Members[0];
         Assert.DoesNotContain("damage", hit.Log, StringComparison.Ordinal);
@@ -83,11 +81,13 @@ public sealed class DamageTests(ITestOutputHelper output)
         else
             member.Freeze();
         Spoil(member, kind);
-        for (long began = Stopwatch.GetTimestamp(); Repairs(member) == before; await Task.Delay(50))
-        {
-            Assert.True(Stopwatch.GetElapsedTime(began) < s_limit, $"{kind} on {member.Name} was not repaired\n{cluster.Logs}");
-            cluster.Repair();
-        }
+        await Wait.UntilAsync(
+            () =>
+            {
+                cluster.Repair();
+                return Repairs(member) != before;
+            },
+            $"{kind} on {member.Name} was not repaired", () => cluster.Logs);
         await cluster.WaitUntilHealthyAsync(startsAgain: true);
     }
 
@@ -120,7 +120,7 @@ public sealed class DamageTests(ITestOutputHelper output)
 
     private async Task JudgeAsync(TestCluster cluster, Load load, int damages)
     {
-        await load.ProgressAsync(Progress, s_limit);
+        await load.ProgressAsync(Progress);
         IReadOnlyList<string> problems = await load.FinishAsync();
         output.WriteLine($"{damages} damages: {load.Answered} answered, {load.Unanswered} not, {problems.Count} contradictions");
         Assert.True(problems.Count == 0, string.Join('\n', problems.Take(20)) + "\n" + cluster.Logs);

@@ -2,8 +2,6 @@ using System.Diagnostics;
 using Crash.Faults;
 using Crash.History;
 using Crash.Hosts;
-using Etcd.Client;
-using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 
 namespace Crash;
@@ -13,9 +11,6 @@ namespace Crash;
 public sealed class FailPointTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 4;
-
-    /// <summary>A busy machine may come by too late, so each attempt waits longer.</summary>
-    private const int Attempts = 3;
 
     /// <summary>Requests between two deaths.</summary>
     private const int Progress = 60;
@@ -27,11 +22,15 @@ public sealed class FailPointTests(ITestOutputHelper output)
     private static readonly string[] s_diskFailures =
         ["beforeWriteMetaError", "defragOpenFileError", "defragdbFail", "lackOfDiskSpace", "mapError", "resizeFileError"];
 
-    /// <summary>For a cluster that hangs. A busy machine answers ten requests a second.</summary>
-    private static readonly TimeSpan s_progressLimit = TimeSpan.FromMinutes(4);
+    /// <summary>Only a member that starts, and needs a snapshot, passes these places. The load leads to all others.</summary>
+    private static readonly string[] s_passedOnReturn =
+    [
+        "applyAfterOpenSnapshot", "applyBeforeOpenSnapshot", "beforePublishing", "raftAfterApplySnap", "raftAfterSaveSnap",
+        "raftBeforeApplySnap", "raftBeforeSaveSnap",
+    ];
 
-    /// <summary>Most places are passed all the time; some only by a leader, or only by who starts or is behind.</summary>
-    private static readonly TimeSpan s_reachLimit = TimeSpan.FromMilliseconds(700), s_startLimit = TimeSpan.FromSeconds(15);
+    /// <summary>How long only the chosen member may die. Some places are passed only by a leader, or only by followers.</summary>
+    private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(700);
 
     [Fact]
     public async Task FailPoints_FireInAClusterOfThree_LoseNothing()
@@ -45,49 +44,37 @@ public sealed class FailPointTests(ITestOutputHelper output)
         string[] chosen = Choose(names);
         output.WriteLine($"To repeat this run: ETCD_CRASH_POINTS={string.Join(',', chosen)} ./dev test FailPointTests");
         Assert.NotEmpty(chosen);
-        var figures = new FailPointFigures(chosen);
         for (int round = 0; round < rounds; round++)
         {
             await using Load load = await Load.StartAsync(cluster, Clients);
-            await FireAllAsync(cluster, control, load, figures, round);
+            await FireAllAsync(cluster, control, load, chosen, round);
             IReadOnlyList<string> faults = await load.FinishAsync();
             output.WriteLine($"round {round + 1}: {load.Answered} answered, {load.Unanswered} not, {faults.Count} contradictions");
             Assert.True(faults.Count == 0, string.Join('\n', faults.Take(20)) + "\n" + cluster.Logs);
             Assert.Single((await cluster.HashesAsync()).Distinct());
         }
-        output.WriteLine(figures.ToString());
-        Assert.All(figures.Names, name => Assert.True(figures.Panics(name) >= rounds, $"{name} fired only {figures.Panics(name)} times"));
     }
 
     private static string[] Choose(string[] names) =>
         RunLength.FailPoints.Count > 0 ? [.. names.Where(RunLength.FailPoints.Contains)] : names;
 
-    private static async Task FireAllAsync(TestCluster cluster, FailPointControl control, Load load, FailPointFigures figures, int round)
+    private async Task FireAllAsync(TestCluster cluster, FailPointControl control, Load load, string[] names, int round)
     {
         using var stopping = new CancellationTokenSource();
         Task leases = CheckpointedLease.RenewAsync(cluster, stopping.Token);
         int turn = round;
-        foreach (string name in figures.Names.ToArray())
+        foreach (string name in names)
         {
             MemberProcess member = cluster.Members[turn++ % Members];
-            bool died = false;
-            for (int attempt = 0; attempt < Attempts && !died; attempt++)
-            {
-                TimeSpan patience = s_reachLimit * Math.Pow(4, attempt);
-                died = await DieAtAsync(cluster, control, member, name, patience)
-                    || await DieBehindAsync(cluster, load, name, s_startLimit * Math.Pow(2, attempt));
-                await RecoverAsync(cluster, load);
-            }
-            if (died)
-                figures.Panicked(name);
+            var time = Stopwatch.StartNew();
+            await (s_passedOnReturn.Contains(name) ? DieOnReturnAsync(cluster, load, name) : DieAtAsync(cluster, control, member, name));
+            await RecoverAsync(cluster, load);
             if (s_diskFailures.Contains(name))
             {
-                await control.SetAsync(member, name, "return(\"planted\")");
-                await WaitForDeathAsync([member], s_reachLimit);
-                await control.ClearAsync(member, name);
-                figures.Failed(name);
+                await FailAtAsync(control, member, name, $"planted at {name} in round {round}");
                 await RecoverAsync(cluster, load);
             }
+            output.WriteLine($"{name}: {time.Elapsed.TotalSeconds:0.0} s");
         }
         await stopping.CancelAsync();
         await leases;
@@ -96,73 +83,45 @@ public sealed class FailPointTests(ITestOutputHelper output)
     private static async Task RecoverAsync(TestCluster cluster, Load load)
     {
         await cluster.WaitUntilHealthyAsync(startsAgain: true);
-        await load.ProgressAsync(Progress, s_progressLimit);
+        await load.ProgressAsync(Progress);
     }
 
     /// <summary>Lets one member die at a place where the others are slow; if it does not come by, whoever does.</summary>
-    /// <returns>Whether one died.</returns>
-    private static async Task<bool> DieAtAsync(
-        TestCluster cluster, FailPointControl control, MemberProcess member, string name, TimeSpan patience)
+    private static async Task DieAtAsync(TestCluster cluster, FailPointControl control, MemberProcess member, string name)
     {
         foreach (MemberProcess other in cluster.Members)
             await control.SetAsync(other, name, other == member ? "panic" : "sleep(20)");
-        if (!await WaitForDeathAsync([member], patience))
-        {
-            foreach (MemberProcess other in cluster.Members)
-                await control.SetAsync(other, name, "panic");
-            await WaitForDeathAsync(cluster.Members, patience);
-        }
+        await Task.Run(() => member.WaitForEnd(s_headStart));
+        foreach (MemberProcess other in HasPanicked(member, name) ? [] : cluster.Members)
+            await control.SetAsync(other, name, "panic");
+        await WaitForPanicAsync(cluster, name);
         foreach (MemberProcess other in cluster.Members)
             await control.ClearAsync(other, name);
-        return cluster.Members.Any(other => HasPanicked(other, name)); // Also who came by a moment after the last look.
     }
 
     /// <summary>Lets the leader die, and die again when it comes back to a cluster that has gone on without it: it needs a snapshot, and
     /// a leader that was just elected does not keep old entries for anybody.</summary>
-    private static async Task<bool> DieBehindAsync(TestCluster cluster, Load load, string name, TimeSpan patience)
+    private static async Task DieOnReturnAsync(TestCluster cluster, Load load, string name)
     {
         await cluster.WaitUntilHealthyAsync(startsAgain: true); // One may have fallen late, and without two there is no majority.
-        MemberProcess member = await cluster.LeaderAsync() ?? cluster.Members[0];
-        if (name.StartsWith("defrag", StringComparison.Ordinal))
-            await LeaveRoomAsync(cluster, member);
+        MemberProcess member = (await Wait.ForAsync(cluster.LeaderAsync, static leader => leader is not null))!;
         member.Kill();
-        await load.ProgressAsync(ProgressBeyondTheLog, s_progressLimit);
+        await load.ProgressAsync(ProgressBeyondTheLog);
         cluster.StartWith(member, $"{name}=panic");
-        bool died = await WaitForDeathAsync([member], patience) && HasPanicked(member, name);
-        member.Kill(); // The place stays set in that process.
-        return died;
+        await WaitForPanicAsync(cluster, name);
     }
 
-    /// <summary>Writes and overwrites enough for the next start of a member to find its database worth a copy without holes.</summary>
-    private static async Task LeaveRoomAsync(TestCluster cluster, MemberProcess member)
+    /// <summary>Lets a disk operation fail until the member has logged that. It may then stop or go on.</summary>
+    private static async Task FailAtAsync(FailPointControl control, MemberProcess member, string name, string error)
     {
-        using EtcdClient client = cluster.Connect(member, s_startLimit);
-        string large = new('x', 1_000_000);
-        for (int i = 0; i < 4; i++)
-            await client.Kv.PutAsync("room", large, CancellationToken.None);
-        await client.Kv.PutAsync("room", "", CancellationToken.None);
-        long started = Stopwatch.GetTimestamp();
-        StatusResponse status;
-        do
-        {
-            await Task.Delay(20); // The load's operator compacts.
-            status = await client.Maintenance.StatusAsync(member.Endpoint, CancellationToken.None);
-        }
-        while (status.DbSize - status.DbSizeInUse < 2_000_000 && Stopwatch.GetElapsedTime(started) < s_startLimit);
+        await control.SetAsync(member, name, $"return(\"{error}\")");
+        await Wait.ForTextAsync(() => member.Log, error);
+        await control.ClearAsync(member, name);
     }
+
+    private static Task WaitForPanicAsync(TestCluster cluster, string name) =>
+        Wait.UntilAsync(() => cluster.Members.Any(member => HasPanicked(member, name)), $"a member dies at {name}", () => cluster.Logs);
 
     private static bool HasPanicked(MemberProcess member, string name) =>
         member.WaitForEnd(TimeSpan.Zero) && member.ExitCode == 2 && member.Log.Contains($"failpoint panic: {name}", StringComparison.Ordinal);
-
-    private static async Task<bool> WaitForDeathAsync(IReadOnlyList<MemberProcess> members, TimeSpan limit)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (members.All(static member => member.IsRunning))
-        {
-            if (Stopwatch.GetElapsedTime(started) > limit)
-                return false;
-            await Task.Delay(5);
-        }
-        return true;
-    }
 }

@@ -19,7 +19,7 @@ public sealed class FullDiskTests
     {
         using TestCluster cluster = await TestCluster.StartAsync(Members, Programs.Ours, HostKind.OwnDiskAndClock);
         await using Load load = await Load.StartAsync(cluster, Clients);
-        await load.ProgressAsync(Progress, s_progressLimit);
+        await load.ProgressAsync(Progress);
         foreach (MemberProcess member in cluster.Members)
             member.Disk!.Fill();
 
@@ -30,7 +30,7 @@ public sealed class FullDiskTests
 
         cluster.Repair();
         await cluster.WaitUntilHealthyAsync();
-        await load.ProgressAsync(Progress, s_progressLimit); // Its operator lowers the alarm.
+        await load.ProgressAsync(Progress); // Its operator lowers the alarm.
         await client.Kv.PutAsync("room", "again", CancellationToken.None);
         Assert.Empty(await load.FinishAsync());
         Assert.Single((await cluster.HashesAsync()).Distinct());

@@ -11,7 +11,6 @@ namespace Crash;
 public sealed class ReplacementTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 4, Progress = 100;
-    private static readonly TimeSpan s_progressLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Etcd34_ReplacedByOurs_LosesNothing() => await ReplaceAsync(RealTool.Require("etcd", "etcd-server"), Programs.Ours);
@@ -46,7 +45,7 @@ public sealed class ReplacementTests(ITestOutputHelper output)
             {
                 await plan.StrikeAsync();
                 cluster.Repair();
-                await load.ProgressAsync(Progress, s_progressLimit);
+                await load.ProgressAsync(Progress);
             }
             await cluster.WaitUntilHealthyAsync();
             await JudgeAsync(cluster, load);
@@ -59,14 +58,14 @@ public sealed class ReplacementTests(ITestOutputHelper output)
     {
         using TestCluster cluster = await TestCluster.StartAsync(Members, first, "--snapshot-count", "300");
         await using Load load = await Load.StartAsync(cluster, Clients);
-        await load.ProgressAsync(Progress, s_progressLimit);
+        await load.ProgressAsync(Progress);
         foreach (string program in next)
         {
             foreach (MemberProcess member in cluster.Members)
             {
                 cluster.Replace(member, program);
                 await cluster.WaitUntilHealthyAsync();
-                await load.ProgressAsync(Progress, s_progressLimit);
+                await load.ProgressAsync(Progress);
                 Assert.Single((await cluster.HashesAsync()).Distinct());
             }
         }

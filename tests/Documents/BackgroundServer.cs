@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
-using Etcd.TestKit.Processes;
+using Etcd.TestKit;
 
 namespace Documents;
 

@@ -157,11 +157,11 @@ public sealed class LargeTransferTests
 
         MemoryAccountant memory = server.Member.Memory;
         memory.WithoutBacklogRoom();
-        for (int i = 0; i < 6000 && memory.RejectionsOf(MemoryUse.Backlog) == 0; i++)
+        await Wait.UntilAsync(() =>
         {
-            await Task.Delay(10);
             memory.Tick();
-        }
+            return memory.RejectionsOf(MemoryUse.Backlog) > 0;
+        });
         await Assert.ThrowsAsync<WebSocketException>(() => answer.CopyToAsync(Stream.Null));
     }
 

@@ -9,6 +9,7 @@ using Etcd.Grpc.Client;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using static Etcd.Api.Tests.Support.Requests;
 
 namespace Etcd.Api.Tests;
@@ -112,9 +113,7 @@ public sealed class PipelineTests
         /// <summary>An HTTP response with a length can arrive before its call has ended.</summary>
         public async Task ExpectAsync(string record)
         {
-            for (int i = 0; i < 3000 && !_records.Contains(record); i++)
-                await Task.Delay(10);
-            Assert.Contains(record, _records);
+            await Wait.UntilAsync(() => _records.Contains(record), record, () => string.Join('\n', _records));
         }
     }
 }

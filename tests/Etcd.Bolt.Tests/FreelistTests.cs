@@ -1,5 +1,6 @@
 using Etcd.Bolt.Format;
 using Etcd.Bolt.Pages;
+using Etcd.TestKit;
 
 namespace Etcd.Bolt.Tests;
 
@@ -152,18 +153,18 @@ public sealed class FreelistTests
         Assert.Equal((true, First), (bitmap.TryFindRun(length, out ulong found), found));
     }
 
-    /// <summary>A search from the start for each run would take several minutes.</summary>
+    /// <summary>A search from the start for each run would take most of an hour.</summary>
     [Fact]
-    public void Bitmap_RunsAfterAMillionSmallHoles_AreFoundWithoutPassingThemAgain()
+    public void Bitmap_RunsAfterMillionsOfSmallHoles_AreFoundWithoutPassingThemAgain()
     {
-        const ulong Holes = 2_000_000, End = Holes + 800_000;
+        const ulong Holes = 20_000_000, End = Holes + 800_000;
         var bitmap = new PageBitmap();
         for (ulong page = 0; page < End; page += page < Holes ? 2UL : 1)
             bitmap.Add(page);
         var time = System.Diagnostics.Stopwatch.StartNew();
 
         for (ulong page = Holes; page < End; page += 8)
-            Assert.True(bitmap.TryTakeRun(8, out ulong first) && first == page && time.Elapsed.TotalSeconds < 20);
+            Assert.True(bitmap.TryTakeRun(8, out ulong first) && first == page && time.Elapsed < Wait.Limit);
     }
 
     private static ulong? LowestRun(SortedSet<ulong> pages, long length)

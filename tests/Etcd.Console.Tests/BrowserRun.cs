@@ -8,7 +8,7 @@ using Etcd.TestKit;
 namespace Etcd.Console.Tests;
 
 /// <summary>One browser and one set of servers for all tests: <c>web/console/test/pages.js</c> goes through the pages, and the tests ask how each part went.</summary>
-public sealed class BrowserRun : IAsyncLifetime
+public sealed class BrowserRun : IDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(15);
 
@@ -17,9 +17,7 @@ public sealed class BrowserRun : IAsyncLifetime
 
     public BrowserRun() => _problems = new Lazy<Task<IReadOnlyDictionary<string, string?>>>(RunAsync);
 
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
-
-    public ValueTask DisposeAsync() => _servers.DisposeAsync();
+    public void Dispose() => _servers.Dispose();
 
     /// <returns>Null if that part went well, else what went wrong.</returns>
     public async Task<string?> ProblemOfAsync(string part) =>

@@ -4,7 +4,7 @@ using Etcd.TestKit.Processes;
 namespace Etcd.Console.Tests;
 
 /// <summary>Our servers as processes: three that archive and lose members, and a lone one with users and small limits.</summary>
-public sealed class Servers : IAsyncDisposable
+public sealed class Servers : IDisposable
 {
     private readonly TempDirectory _folder = new();
     private readonly List<ProcessCluster> _clusters = [];
@@ -20,17 +20,18 @@ public sealed class Servers : IAsyncDisposable
         // On a busy machine the overview would rightly report a slow disk, and a needless election would fail a write.
         ProcessCluster cluster = await Task.Run(() => new ProcessCluster(plans, "--unsafe-no-fsync", "--election-timeout=2000"));
         _clusters.Add(cluster);
-        Server[] servers = [.. cluster.Members.Select(static member => new Server($"http://{member.Endpoint}", member.ProcessId))];
         using var http = new HttpClient();
-        foreach (Server server in servers)
-            await Wait.UntilAsync(async () => (await Record.ExceptionAsync(() => http.GetStringAsync($"{server.Url}/health")))?.Message);
-        return servers;
+        foreach (EtcdProcess member in cluster.Members)
+        {
+            await Wait.WhileThrowsAsync(
+                () => http.GetStringAsync($"http://{member.Endpoint}/health"), (HttpRequestException _) => !member.LastRun.HasExited);
+        }
+        return [.. cluster.Members.Select(static member => new Server($"http://{member.Endpoint}", member.ProcessId))];
     }
 
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         _clusters.ForEach(static cluster => cluster.Dispose());
         _folder.Dispose();
-        return ValueTask.CompletedTask;
     }
 }

@@ -47,16 +47,7 @@ public sealed class EarlyAnswerTests
 
     private static async Task<string> GetSoonAsync(HttpClient http, string path, Task starting)
     {
-        while (true)
-        {
-            try
-            {
-                return await http.GetStringAsync(path, Cancellation);
-            }
-            catch (HttpRequestException) when (!starting.IsCompleted)
-            {
-                await Task.Delay(10, Cancellation);
-            }
-        }
+        return await Wait.WhileThrowsAsync(
+            () => http.GetStringAsync(path, Cancellation), (HttpRequestException _) => !starting.IsCompleted);
     }
 }

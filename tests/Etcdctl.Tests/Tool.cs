@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.TestKit;
 
 namespace Etcdctl.Tests;
 
@@ -72,12 +73,9 @@ internal sealed class RunningTool
 
     private async Task UntilAsync(CapturedStream stream, string text)
     {
-        while (!stream.Text.Contains(text, StringComparison.Ordinal))
-        {
-            if (Result.IsCompleted)
-                Assert.Fail($"ended without \"{text}\": {await Result}");
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+        await Wait.UntilAsync(() => Result.IsCompleted || stream.Text.Contains(text, StringComparison.Ordinal), text, () => stream.Text);
+        if (!stream.Text.Contains(text, StringComparison.Ordinal))
+            Assert.Fail($"ended without \"{text}\": {await Result}");
     }
 
     /// <summary>Collects what is written, readable at any time.</summary>

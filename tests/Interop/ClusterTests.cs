@@ -172,13 +172,7 @@ public sealed class ClusterTests
     private static async Task AllListAsync(ProcessCluster cluster, string peerUrl)
     {
         foreach (EtcdProcess member in cluster.Members)
-        {
-            for (int attempt = 0; !member.Ctl.Run("member", "list").Contains(peerUrl, StringComparison.Ordinal); attempt++)
-            {
-                Assert.True(attempt < 100, $"{member.Endpoint} does not list {peerUrl}");
-                await Task.Delay(100);
-            }
-        }
+            await Wait.ForTextAsync(() => member.Ctl.Run("member", "list"), peerUrl);
     }
 
     /// <summary>What <c>member add</c> prints for the new member's environment.</summary>
@@ -192,12 +186,7 @@ public sealed class ClusterTests
     /// <summary>Members count as healthy after five seconds, and the leader may hear of a learner's progress a moment late.</summary>
     private static async Task<string> RunSoonAsync(Etcdctl ctl, params string[] arguments)
     {
-        ToolResult result = ctl.Try(arguments);
-        for (int attempt = 0; attempt < 100 && MayPass(result.Error); attempt++)
-        {
-            await Task.Delay(100);
-            result = ctl.Try(arguments);
-        }
+        ToolResult result = await Wait.ForAsync(() => Task.FromResult(ctl.Try(arguments)), static tried => !MayPass(tried.Error));
         return result.Succeeded().Output;
     }
 

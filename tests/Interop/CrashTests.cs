@@ -48,11 +48,8 @@ public sealed class CrashTests : IDisposable
         using var stop = new CancellationTokenSource();
         int before = acknowledged.Count;
         Task[] writers = [.. Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(server, writer, sequence, acknowledged, stop.Token)))];
-        while (acknowledged.Count < before + enough)
-        {
-            Assert.False(writers.All(static w => w.IsCompleted), server.Log);
-            await Task.Delay(1);
-        }
+        await Wait.UntilAsync(() => acknowledged.Count >= before + enough || writers.All(static w => w.IsCompleted));
+        Assert.True(acknowledged.Count >= before + enough, server.Log);
         server.Kill();
         await stop.CancelAsync();
         await Task.WhenAll(writers);

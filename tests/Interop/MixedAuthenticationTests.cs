@@ -9,7 +9,6 @@ namespace Interop;
 public sealed class MixedAuthenticationTests
 {
     private const string Root = "root:secret";
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task EveryLeader_EndsLeasesAndV2Keys_AndNobodyDiverges()
@@ -66,12 +65,9 @@ public sealed class MixedAuthenticationTests
         put.EnsureSuccessStatusCode();
         foreach (EtcdProcess member in cluster.Members)
         {
-            var deadline = DateTime.UtcNow + s_patience;
-            while ((await http.GetAsync(new Uri($"http://{member.Endpoint}/{path}"))).IsSuccessStatusCode)
-            {
-                Assert.True(DateTime.UtcNow < deadline, $"{member.Program} keeps a v2 key that ended under {leader.Program}");
-                await Task.Delay(200);
-            }
+            await Wait.UntilAsync(
+                async () => !(await http.GetAsync(new Uri($"http://{member.Endpoint}/{path}"))).IsSuccessStatusCode,
+                $"{member.Program} keeps a v2 key that ended under {leader.Program}");
         }
     }
 

@@ -151,7 +151,7 @@ public sealed class MixedVerdictTests
         Assert.False(await IsAcceptedAsync(ours, "maintenance/downgrade", """{"action":"ENABLE","version":"3.4"}"""));
         foreach (string command in (string[])["user add root:secret", "user grant-role root root", "auth enable"])
             ours.Ctl.Run(command.Split(' '));
-        await Wait.UntilAsync(() => ours.Log.Contains("capabilities of all members", StringComparison.Ordinal));
+        await Wait.ForTextAsync(() => ours.Log, "capabilities of all members");
 
         string token = "";
         foreach ((EtcdProcess issuer, EtcdProcess other) in new[] { (ours, go), (go, ours) })

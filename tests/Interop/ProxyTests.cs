@@ -125,18 +125,7 @@ public sealed class ProxyTests : IDisposable
     /// <summary>Asks until the server is up and answers well.</summary>
     private static async Task<string> WaitForAsync(HttpClient client, string path)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (true)
-        {
-            try
-            {
-                return await client.GetStringAsync(path, Cancellation);
-            }
-            catch (HttpRequestException) when (!patience.IsCancellationRequested)
-            {
-                await Task.Delay(50, Cancellation);
-            }
-        }
+        return await Wait.WhileThrowsAsync(() => client.GetStringAsync(path, Cancellation), static (HttpRequestException _) => true);
     }
 
     private HttpClient NewClient(string url, TestPair? pair = null)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 using Interop.Servers;
 
@@ -76,13 +77,9 @@ public sealed partial class V2ClusterTests
     private static async Task<JsonNode> PutAsync(EtcdProcess member, string key, string form)
     {
         // Without a leader for a moment, a request waits for the next one and may time out.
-        for (int attempt = 0; ; attempt++)
-        {
-            RawAnswer answer = await RawHttp.SendAsync(member.ClientPort, "PUT", key, form, Form);
-            if (answer.Status is 200 or 201)
-                return JsonNode.Parse(answer.Body)!;
-            Assert.True(attempt < 5, answer.Body);
-        }
+        RawAnswer answer = await Wait.ForAsync(
+            () => RawHttp.SendAsync(member.ClientPort, "PUT", key, form, Form), static sent => sent.Status is 200 or 201);
+        return JsonNode.Parse(answer.Body)!;
     }
 
     private static async Task AssertOneTreeAsync(ProcessCluster cluster)

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Packaging;
 

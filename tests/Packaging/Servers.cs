@@ -1,5 +1,4 @@
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Packaging;
 

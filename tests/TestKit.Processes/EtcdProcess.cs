@@ -55,7 +55,7 @@ public sealed class EtcdProcess : IDisposable
 
     public int ProcessId => LastRun.Id;
 
-    private ServerProcess LastRun => _runs.Last();
+    public ServerProcess LastRun => _runs.Last();
 
     /// <summary>How a server with these flags is reached by its peers.</summary>
     public static string PeerScheme(IReadOnlyList<string> flags) => flags.Contains("--peer-cert-file") || flags.Contains("--peer-auto-tls") ? "https" : "http";

@@ -6,7 +6,7 @@ using Etcd.Cryptography.Certificates;
 namespace Etcd.TestKit.Processes;
 
 /// <summary>Vault in its development mode: in memory, on loopback, with TLS.</summary>
-public sealed class RealVault(Process process, string address, string authority, string unsealKey) : IDisposable
+public sealed class RealVault(ServerProcess process, string address, string authority, string unsealKey) : IDisposable
 {
     public const string RootToken = "s3cret-root";
 
@@ -25,20 +25,13 @@ public sealed class RealVault(Process process, string address, string authority,
             "server", "-dev-tls", $"-dev-tls-cert-dir={folder.Path}", $"-dev-listen-address={host}", $"-dev-root-token-id={RootToken}",
             "-dev-no-store-token", "-log-level=error",
         ])
-        { UseShellExecute = false, RedirectStandardOutput = true };
+        { UseShellExecute = false };
         start.Environment.Clear();
         (start.Environment["HOME"], start.Environment["VAULT_ADDR"]) = (folder.Path, $"https://{host}");
         (start.Environment["CHECKPOINT_DISABLE"], start.Environment["AWS_EC2_METADATA_DISABLED"]) = ("1", "true");
-        Process process = Process.Start(start)!;
-        string unsealKey = "";
-        while (await process.StandardOutput.ReadLineAsync() is { } line)
-        {
-            if (line.StartsWith("Unseal Key", StringComparison.Ordinal))
-                unsealKey = line.Split(' ')[^1];
-            if (line.StartsWith("Root Token", StringComparison.Ordinal))
-                return new RealVault(process, $"https://{host}", folder.Combine("vault-ca.pem"), unsealKey);
-        }
-        throw new InvalidOperationException("Vault has exited");
+        var process = new ServerProcess(start);
+        await process.WaitForTextAsync("\nRoot Token");
+        return new RealVault(process, $"https://{host}", folder.Combine("vault-ca.pem"), process.Log.Split("Unseal Key: ")[1].Split()[0]);
     }
 
     /// <summary>As root.</summary>
@@ -55,10 +48,5 @@ public sealed class RealVault(Process process, string address, string authority,
         return text.Length > 0 ? JsonNode.Parse(text) : null;
     }
 
-    public void Dispose()
-    {
-        process.Kill();
-        process.WaitForExit();
-        process.Dispose();
-    }
+    public void Dispose() => process.Dispose();
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -63,15 +62,11 @@ public sealed class SecureWriters : IAsyncDisposable
     public async Task WaitForEachAsync()
     {
         int[] before = [.. _writes];
-        long started = Stopwatch.GetTimestamp();
-        for (int writer = 0; writer < _writes.Length;)
+        for (int writer = 0; writer < _writes.Length; writer++)
         {
+            await Wait.UntilAsync(
+                () => !_failures.IsEmpty || Volatile.Read(ref _writes[writer]) > before[writer], $"progress of writer {writer}", ToString);
             Assert.True(_failures.IsEmpty, $"{this}\n{string.Join('\n', _failures)}");
-            Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(60), $"no progress of writer {writer}: {this}");
-            if (Volatile.Read(ref _writes[writer]) > before[writer])
-                writer++;
-            else
-                await Task.Delay(5);
         }
     }
 

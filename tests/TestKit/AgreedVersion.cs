@@ -9,9 +9,8 @@ public static class AgreedVersion
     public static async Task WaitAsync(string hostAndPort)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var url = new Uri($"http://{hostAndPort}/version");
-        while ((string?)JsonNode.Parse(await http.GetStringAsync(url, limit.Token))!["etcdcluster"] is "not_decided" or "3.0.0")
-            await Task.Delay(20, limit.Token);
+        await Wait.ForAsync(
+            () => http.GetStringAsync(url), static json => (string?)JsonNode.Parse(json)!["etcdcluster"] is not ("not_decided" or "3.0.0"));
     }
 }

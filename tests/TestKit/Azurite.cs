@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
@@ -14,9 +13,8 @@ public sealed class Azurite : IAsyncDisposable
     public const string Account = "testaccount", Container = "archive", Key = "dGhlIGtleSBvZiBhIHRlc3QgYWNjb3VudA==";
 
     private readonly TempDirectory _folder = new();
-    private readonly ConcurrentQueue<string?> _log = new();
     private readonly int _port = Ports.Next();
-    private readonly Process _process;
+    private readonly ServerProcess _process;
 
     private Azurite(string node, string program)
     {
@@ -26,20 +24,10 @@ public sealed class Azurite : IAsyncDisposable
             program, "--disableTelemetry", "--silent", "--inMemoryPersistence", "--blobHost", "127.0.0.1", "--blobPort", $"{_port}",
             "--oauth", "basic", "--cert", CaFile, "--key", "key.pem",
         ];
-        var start = new ProcessStartInfo(node, arguments)
-        {
-            UseShellExecute = false,
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-            WorkingDirectory = _folder.Path,
-        };
+        var start = new ProcessStartInfo(node, arguments) { UseShellExecute = false, WorkingDirectory = _folder.Path };
         start.Environment.Clear();
         (start.Environment["HOME"], start.Environment["AZURITE_ACCOUNTS"]) = (_folder.Path, $"{Account}:{Key}");
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new ServerProcess(start);
     }
 
     public string Endpoint => $"https://127.0.0.1:{_port}/{Account}";
@@ -56,15 +44,16 @@ public sealed class Azurite : IAsyncDisposable
             "--silent", "--fail", "--noproxy", "*", "--max-time", "50", "--cacert", server.CaFile, "--request", "PUT",
             $"{server.Endpoint}/{Container}?restype=container&{Sas("cw")}",
         ];
-        for (var waited = Stopwatch.StartNew(); RealTool.Run(curl, createContainer).ExitCode != 0; await Task.Delay(200))
+        try
         {
-            if (server._process.HasExited || waited.Elapsed > TimeSpan.FromMinutes(2))
-            {
-                await server.DisposeAsync();
-                throw new InvalidOperationException($"Azurite does not start: {string.Join('\n', server._log)}");
-            }
+            await server._process.WaitUntilAsync(() => RealTool.Run(curl, createContainer).ExitCode == 0, "Azurite does not start");
+            return server;
         }
-        return server;
+        catch
+        {
+            await server.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Makes a shared access signature for the account.</summary>
@@ -78,9 +67,7 @@ public sealed class Azurite : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await Task.Run(_process.Dispose);
         _folder.Dispose();
     }
 

@@ -1,12 +1,10 @@
-using System.Diagnostics;
-
 namespace Etcd.TestKit;
 
 /// <summary>The running member of a cluster that <c>etcd init</c> has made. The test's project must build etcd and etcdctl.</summary>
 public sealed class InitializedMember : IDisposable
 {
     private readonly TempDirectory _folder;
-    private readonly Process _process;
+    private readonly ServerProcess _process;
 
     public InitializedMember(TempDirectory folder)
     {
@@ -16,8 +14,7 @@ public sealed class InitializedMember : IDisposable
         string[] ports = [$"--client-port={port}", $"--peer-port={Ports.Next()}"];
         RealTool.Run(OurProgram.Native("etcd"), ["init", "--name=a", "--address=127.0.0.1", $"--dir={folder.Combine("a")}", .. ports])
             .Succeeded();
-        string[] server = [.. SystemCallFilter.OfUnit, OurProgram.Native("etcd"), "--config-file", folder.Combine("a/etcd.yaml")];
-        _process = Process.Start("/bin/sh", ["-c", "exec \"$@\" 2>\"$0\"", folder.Combine("a.log"), .. server]);
+        _process = new ServerProcess(OurProgram.Server("--config-file", folder.Combine("a/etcd.yaml")));
     }
 
     /// <summary>Host and port.</summary>
@@ -30,10 +27,5 @@ public sealed class InitializedMember : IDisposable
         directory: _folder.Path,
         limit: TimeSpan.FromMinutes(3));
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 }

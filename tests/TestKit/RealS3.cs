@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Text;
 
 namespace Etcd.TestKit;
 
@@ -9,24 +8,15 @@ public sealed class RealS3 : IAsyncDisposable
 {
     public const string Bucket = "archive", AccessKey = "test-access-key", SecretKey = "test-secret-key";
 
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(120);
-
     private readonly TempDirectory _folder = new();
-    private readonly StringBuilder _log = new();
     private readonly ProcessStartInfo _start;
     private readonly List<string> _leftovers = [];
-    private Process? _process;
+    private ServerProcess? _process;
 
     private RealS3(string program, IPEndPoint address)
     {
         Address = address;
-        _start = new ProcessStartInfo(program)
-        {
-            UseShellExecute = false,
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-            WorkingDirectory = _folder.Path,
-        };
+        _start = new ProcessStartInfo(program) { UseShellExecute = false, WorkingDirectory = _folder.Path };
         _start.Environment.Clear();
         _start.Environment["HOME"] = _folder.Path;
     }
@@ -37,15 +27,6 @@ public sealed class RealS3 : IAsyncDisposable
 
     /// <summary>For a program that uses the bucket.</summary>
     public IReadOnlyDictionary<string, string> Environment => EnvironmentFor(Endpoint);
-
-    public string Log
-    {
-        get
-        {
-            lock (_log)
-                return _log.ToString();
-        }
-    }
 
     /// <summary>An archive's URL.</summary>
     public static string Url(string prefix) => $"s3://{Bucket}/{prefix}";
@@ -108,9 +89,7 @@ public sealed class RealS3 : IAsyncDisposable
     {
         if (_process is null)
             return;
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await Task.Run(_process.Dispose);
         _process = null;
     }
 
@@ -118,22 +97,14 @@ public sealed class RealS3 : IAsyncDisposable
     public async Task StartAgainAsync()
     {
         string curl = RealTool.Require("curl", "curl");
-        _process = Process.Start(_start)!;
-        _process.OutputDataReceived += Collect;
-        _process.ErrorDataReceived += Collect;
-        _process.BeginErrorReadLine();
-        _process.BeginOutputReadLine();
+        _process = new ServerProcess(_start);
         string[] createBucket =
         [
             "--silent", "--noproxy", "*", "--max-time", "20", "--output", "/dev/null", "--write-out", "%{http_code}", "--request", "PUT",
             "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", $"{AccessKey}:{SecretKey}",
             "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", $"{Endpoint}/{Bucket}",
         ];
-        for (var waited = Stopwatch.StartNew(); RealTool.Run(curl, createBucket).Output is not ("200" or "409"); await Task.Delay(100))
-        {
-            if (_process.HasExited || waited.Elapsed > s_startLimit)
-                throw new InvalidOperationException($"{_start.FileName} does not start: {Log}");
-        }
+        await _process.WaitUntilAsync(() => RealTool.Run(curl, createBucket).Output is "200" or "409", $"{_start.FileName} does not start");
     }
 
     public async ValueTask DisposeAsync()
@@ -161,10 +132,4 @@ public sealed class RealS3 : IAsyncDisposable
 
     private void Set(params (string Name, string Value)[] variables) =>
         Array.ForEach(variables, variable => _start.Environment[variable.Name] = variable.Value);
-
-    private void Collect(object sender, DataReceivedEventArgs line)
-    {
-        lock (_log)
-            _log.AppendLine(line.Data);
-    }
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Twin;
 

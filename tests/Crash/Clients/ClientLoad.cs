@@ -4,6 +4,7 @@ using Crash.Hosts;
 using Etcd.Client;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 
 namespace Crash.Clients;
 
@@ -167,14 +168,13 @@ internal sealed class ClientLoad : IAsyncDisposable
 
     private async Task WaitForAsync(string problem, Func<Task<bool>> condition)
     {
-        long started = Stopwatch.GetTimestamp();
-        for (bool holds = false; !holds; await Task.Delay(s_step))
+        await Wait.UntilAsync(async () =>
         {
             await Task.WhenAll(_workers.Concat(_watches).Where(static task => task.IsFaulted || task.IsCanceled));
-            if (Stopwatch.GetElapsedTime(started) > s_patience)
-                throw new TimeoutException($"{problem}: {History}; watches at {string.Join(", ", _watched)}");
+            bool holds = false;
             await TryAsync(async () => holds = await condition());
-        }
+            return holds ? null : $"{problem}: {History}; watches at {string.Join(", ", _watched)}";
+        });
     }
 
     private static async Task TryAsync(Func<Task> work)

@@ -27,7 +27,7 @@ internal sealed class PowerCutRound(TestCluster cluster, string go, PowerCut pla
     {
         await StartOursAsync();
         await using Load load = await Load.StartAsync(cluster, Clients, hasOperator: plan.Chore == Chore.Everything);
-        await load.ProgressAsync(Progress, s_patience);
+        await load.ProgressAsync(Progress);
         int host = (await cluster.LeaderAsync() ?? cluster.Members[0]).Host + (plan.LeaderIsSick ? 0 : 1);
         (MemberProcess sick, MemberProcess second) = (cluster.Members[host % 3], cluster.Members[(host + 1) % 3]);
         IReadOnlyList<MemberProcess> hit = plan.HitsAll ? cluster.Members : [sick];
@@ -49,7 +49,7 @@ internal sealed class PowerCutRound(TestCluster cluster, string go, PowerCut pla
         await cluster.WaitUntilServingAsync(sick);
         cluster.Repair();
         await cluster.WaitUntilHealthyAsync();
-        await load.ProgressAsync(Progress, s_patience);
+        await load.ProgressAsync(Progress);
         await JudgeAsync(load);
     }
 
@@ -114,7 +114,7 @@ internal sealed class PowerCutRound(TestCluster cluster, string go, PowerCut pla
     private async Task LeaveBehindAsync(Load load, MemberProcess sick)
     {
         sick.StopInOrder();
-        await load.ProgressAsync(20 * Progress, s_patience);
+        await load.ProgressAsync(20 * Progress);
         foreach (MemberProcess other in cluster.Members.Where(member => member != sick))
             cluster.Network.Cut(sick.Host, other.Host);
         cluster.Start(sick);

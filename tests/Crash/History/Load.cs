@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Crash.Hosts;
 using Etcd.Client;
+using Etcd.TestKit;
 using Etcd.TestKit.Histories;
 
 namespace Crash.History;
@@ -13,8 +13,6 @@ namespace Crash.History;
 internal sealed class Load : IAsyncDisposable
 {
     private const int HastyWriters = 3;
-
-    private static readonly TimeSpan s_watcherLimit = TimeSpan.FromSeconds(60);
 
     private readonly TestCluster _cluster;
     private readonly CancellationTokenSource _stopping = new();
@@ -66,16 +64,10 @@ internal sealed class Load : IAsyncDisposable
     }
 
     /// <summary>Waits until so many more requests were answered.</summary>
-    public async Task ProgressAsync(int requests, TimeSpan limit)
+    public Task ProgressAsync(int requests)
     {
         int goal = Answered + requests;
-        long started = Stopwatch.GetTimestamp();
-        while (Answered < goal)
-        {
-            if (Stopwatch.GetElapsedTime(started) > limit)
-                throw new TimeoutException($"only {Answered - goal + requests} of {requests} requests were answered in {limit}\n{_cluster.Logs}");
-            await Task.Delay(5);
-        }
+        return Wait.UntilAsync(() => Answered >= goal, $"{requests} responses", () => $"{goal - Answered} are missing\n{_cluster.Logs}");
     }
 
     /// <summary>Ends the load and judges what was seen; the cluster must be whole again.</summary>
@@ -86,13 +78,9 @@ internal sealed class Load : IAsyncDisposable
         await _working;
         using EtcdClient client = _cluster.Connect(_cluster.Members[0], TimeSpan.FromSeconds(10));
         long last = (await client.Kv.PutAsync("end", "of the load", CancellationToken.None)).Header.Revision;
-        long started = Stopwatch.GetTimestamp();
-        while (_followers.Any(follower => follower.SeenUpTo < last))
-        {
-            if (Stopwatch.GetElapsedTime(started) > s_watcherLimit)
-                return [.. _faults, $"watchers stand at {string.Join(' ', _followers.Select(static f => f.SeenUpTo))} and not at {last}"];
-            await Task.Delay(10);
-        }
+        await Wait.UntilAsync(
+            () => SeenUpTo >= last, $"all watchers reach revision {last}",
+            () => string.Join('\n', [.. _followers.Select(static each => $"{each.Name} is at {each.SeenUpTo}"), .. _faults]));
         var faults = new List<string>(_faults);
         if (await _operator.LeaseFaultAsync(client) is { } lease)
             faults.Add(lease);

@@ -2,6 +2,7 @@ using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
 using Google.Protobuf;
 using WatchCall = Etcd.TestKit.Fakes.ScriptedStream<Etcd.Protocol.Rpc.WatchRequest, Etcd.Protocol.Rpc.WatchResponse>;
@@ -116,11 +117,7 @@ public sealed class SharedWatchTests : IAsyncLifetime
     {
         await DisposeAsync();
 
-        for (int waits = 0; !_stream.IsDisposed; waits++)
-        {
-            Assert.InRange(waits, 0, 6000);
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+        await Wait.UntilAsync(() => _stream.IsDisposed);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
@@ -287,11 +286,11 @@ public sealed class JoinTests
         await using var cluster = new ManagedCluster();
         await cluster.InitAsync("a");
         // A cluster that this server begins has a version that 3.5 cannot join.
-        using (var first = new GoMember(cluster.PathOf("a", "etcd.yaml")))
-            await Wait.UntilAsync(() => first.Log.Contains("cluster version is updated"));
+        using (ServerProcess first = StartGo(cluster.PathOf("a", "etcd.yaml")))
+            await first.WaitForTextAsync("cluster version is updated");
         await cluster.StartAsync("a");
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
-        using var go = new GoMember(cluster.PathOf("b", "etcd.yaml"));
+        using ServerProcess go = StartGo(cluster.PathOf("b", "etcd.yaml"));
         await cluster.UntilLoggedAsync("capabilities of all members all-run-this-program=False");
 
         await RejectedAsync(AskAsync(await cluster.InviteAsync("c")), "runs Go's etcd");
@@ -317,30 +316,5 @@ public sealed class JoinTests
         return new JoinClient(invitation.Addresses, [invitation.Pin], null, clock ?? TimeProvider.System).AskAsync(request, Cancellation);
     }
 
-    private sealed class GoMember : IDisposable
-    {
-        private readonly ConcurrentQueue<string?> _log = new();
-        private readonly Process _process;
-
-        public GoMember(string configFile)
-        {
-            var start = new ProcessStartInfo(RealTool.RequireEtcd35("etcd"), ["--config-file", configFile])
-            {
-                RedirectStandardError = true,
-                UseShellExecute = false,
-            };
-            _process = Process.Start(start)!;
-            _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
-            _process.BeginErrorReadLine();
-        }
-
-        public string Log => _process.HasExited ? throw new InvalidOperationException(string.Join('\n', _log)) : string.Join('\n', _log);
-
-        public void Dispose()
-        {
-            _process.Kill();
-            _process.WaitForExit();
-            _process.Dispose();
-        }
-    }
+    private static ServerProcess StartGo(string configFile) => new(RealTool.RequireEtcd35("etcd"), "--config-file", configFile);
 }

@@ -107,7 +107,7 @@ internal sealed class ManagedCluster : IAsyncDisposable
         return [.. (await root.Cluster.ListAsync(isSerializable: true, Cancellation)).Members.OrderBy(static member => member.Name)];
     }
 
-    public Task UntilLoggedAsync(string text) => Wait.UntilAsync(() => Log.Contains(text, StringComparison.Ordinal));
+    public Task UntilLoggedAsync(string text) => Wait.ForTextAsync(() => Log, text);
 
     public async ValueTask DisposeAsync()
     {

@@ -12,13 +12,15 @@ namespace Etcd.Http.Tests.Connections;
 /// <summary>What every listener of the house does before it looks at a request.</summary>
 public sealed class ListenerTests
 {
+    private static readonly TimeSpan s_never = TimeSpan.FromDays(1);
+
     [Fact]
     public async Task Connection_ThatBeginsWithTls_IsRefusedAtOnce()
     {
-        await using TestHost server = await TestHost.StartAsync();
+        await using TestHost server = await TestHost.StartAsync(limits: new HttpLimits { HeaderTimeout = s_never });
         using Socket client = await ConnectAsync(server.EndPoint);
         await client.SendAsync((byte[])[0x16, 3, 1, 0, 200, 1]); // The beginning of a ClientHello, without a line end.
-        string answer = await ReadToEndAsync(client).WaitAsync(TimeSpan.FromSeconds(10));
+        string answer = await ReadToEndAsync(client).WaitAsync(Wait.Limit);
         Assert.StartsWith("HTTP/1.1 400 Bad Request\r\n", answer);
         Assert.EndsWith("\r\n\r\nThis port speaks clear text: write http://, not https", answer);
     }
@@ -36,15 +38,13 @@ public sealed class ListenerTests
         // While other connections come and go, a line of the table may be missing or appear twice. And until the response is
         // acknowledged, it shows the timer of retransmissions.
         string[] timer = [""];
-        for (int look = 0; look < 500 && timer[0] != "02"; look++)
+        await Wait.UntilAsync(() =>
         {
-            await Task.Delay(10);
-            string[] table = await File.ReadAllLinesAsync("/proc/net/tcp");
             // … state, queues, "timer:time left in 1/100 s"; timer 2 is keep-alive.
-            if (table.FirstOrDefault(line => line.Contains(ends, StringComparison.Ordinal)) is { } line)
+            if (File.ReadLines("/proc/net/tcp").FirstOrDefault(line => line.Contains(ends, StringComparison.Ordinal)) is { } line)
                 timer = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[5].Split(':');
-        }
-        Assert.Equal("02", timer[0]);
+            return timer[0] == "02";
+        });
         Assert.InRange(int.Parse(timer[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture), 1, 3100);
     }
 
@@ -59,7 +59,7 @@ public sealed class ListenerTests
 
         using Socket client = await ConnectAsync(server.EndPoint), probe = await ConnectAsync((IPEndPoint)server.Host.EndPoints.Last());
 
-        Assert.Equal("", await ReadToEndAsync(client).WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal("", await ReadToEndAsync(client).WaitAsync(Wait.Limit));
         Assert.StartsWith("HTTP/1.1 200", await AskAsync(probe));
     }
 
@@ -76,15 +76,15 @@ public sealed class ListenerTests
         using Socket probe = await ConnectAsync(server.EndPoint);
         // Its handler leaves the body unread, so the connection holds memory.
         await probe.SendAsync("POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx"u8.ToArray());
-        await begun.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await begun.Task.WaitAsync(Wait.Limit);
 
         foreach (MemoryHolder client in earlier)
             client.Add(20_000);
-        await evicted.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await evicted.Task.WaitAsync(Wait.Limit);
         foreach (MemoryHolder client in earlier)
             client.Dispose();
 
-        Assert.StartsWith("HTTP/1.1 200", await ReadToEndAsync(probe).WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.StartsWith("HTTP/1.1 200", await ReadToEndAsync(probe).WaitAsync(Wait.Limit));
     }
 
     [Fact]
@@ -113,16 +113,16 @@ public sealed class ListenerTests
         for (int i = 0; i < 3; i++)
         {
             using Socket refused = await ConnectAsync(server.EndPoint);
-            Assert.Equal("", await ReadToEndAsync(refused).WaitAsync(TimeSpan.FromSeconds(10)));
+            Assert.Equal("", await ReadToEndAsync(refused).WaitAsync(Wait.Limit));
         }
         Assert.Single(Encoding.UTF8.GetString(lines.ToArray()).Split('\n'), static line => line.Contains("too many clients are connected", StringComparison.Ordinal));
         first.Close();
         string answer = "";
-        for (int i = 0; i < 200 && answer.Length == 0; i++)
+        await Wait.UntilAsync(async () =>
         {
             using Socket next = await ConnectAsync(server.EndPoint);
-            answer = await AskAsync(next);
-        }
+            return (answer = await AskAsync(next)).Length > 0;
+        });
         Assert.StartsWith("HTTP/1.1 200", answer);
     }
 
@@ -137,13 +137,16 @@ public sealed class ListenerTests
             limits: new HttpLimits { HeaderTimeout = TimeSpan.FromSeconds(0.3) }, log: new Logger(lines, LogLevel.Debug, TimeProvider.System));
         using Socket client = await ConnectAsync(server.EndPoint);
         await client.SendAsync(Encoding.Latin1.GetBytes(sent));
-        await ReadToEndAsync(client).WaitAsync(TimeSpan.FromSeconds(10));
+        await ReadToEndAsync(client).WaitAsync(Wait.Limit);
         Assert.StartsWith(
             $"closed a connection remote-addr={client.LocalEndPoint} reason={reason}", Assert.Single(lines.All, static line => line.StartsWith("closed ", StringComparison.Ordinal)));
     }
 
-    private static HttpLimits WithRoomFor(int connections) =>
-        new() { Memory = new MemoryAccountant().LeaveSessions(SessionKind.Connection, connections * ClientConnection.Bytes) };
+    private static HttpLimits WithRoomFor(int connections) => new()
+    {
+        HeaderTimeout = s_never,
+        Memory = new MemoryAccountant().LeaveSessions(SessionKind.Connection, connections * ClientConnection.Bytes),
+    };
 
     private static async Task<Socket> ConnectAsync(IPEndPoint server)
     {

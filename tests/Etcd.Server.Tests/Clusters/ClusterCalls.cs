@@ -24,17 +24,7 @@ internal static class ClusterCalls
     /// <summary>As <see cref="PutAsync"/>, tried again until it succeeds: leaders come and go.</summary>
     public static async Task<long> PutSoonAsync(this Member member, string key, string value = "v")
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                return await member.PutAsync(key, value);
-            }
-            catch (EtcdException) when (attempt < 10)
-            {
-                await Task.Delay(50, CancellationToken.None);
-            }
-        }
+        return await Wait.WhileThrowsAsync(async () => await member.PutAsync(key, value), static (EtcdException _) => true);
     }
 
     public static async Task CompactAsync(this Member member, long revision)

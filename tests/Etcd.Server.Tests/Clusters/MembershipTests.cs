@@ -216,17 +216,9 @@ public sealed class MembershipTests
     /// <summary>The leader hears how far the learner is a moment after it got there.</summary>
     private static async Task<IReadOnlyList<StoredMember>> PromoteSoonAsync(Member through, ulong id)
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                return await ChangeAsync(through, MembershipAction.Promote, id);
-            }
-            catch (EtcdException refusal) when (refusal.Error == EtcdError.LearnerNotReady && attempt < 100)
-            {
-                await Task.Delay(20, CancellationToken.None);
-            }
-        }
+        return await Wait.WhileThrowsAsync(
+            async () => await ChangeAsync(through, MembershipAction.Promote, id),
+            static (EtcdException refusal) => refusal.Error == EtcdError.LearnerNotReady);
     }
 
     private static async Task<(string Name, Member Member)> LeaderAsync(TestCluster cluster)

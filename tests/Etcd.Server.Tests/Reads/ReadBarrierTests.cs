@@ -63,12 +63,11 @@ public sealed class ReadBarrierTests
             return new WeakReference(await reading);
         });
         // The thread that resumed the reader may have it on its stack for a moment.
-        for (int i = 0; i < 200 && response.IsAlive; i++)
+        await Wait.UntilAsync(() =>
         {
-            await Task.Delay(10);
             GC.Collect();
-        }
-        Assert.False(response.IsAlive);
+            return !response.IsAlive;
+        });
 
         async Task<object> ReadAsync()
         {

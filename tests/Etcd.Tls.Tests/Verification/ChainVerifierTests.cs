@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Etcd.Cryptography.Certificates;
@@ -146,14 +145,8 @@ public sealed partial class ChainVerifierTests : IDisposable
 
     private static string NextRefusal(RealEtcd server, int known)
     {
-        long started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < Wait.Limit)
-        {
-            if (Refusals(server) is var refusals && refusals.Length > known)
-                return refusals[known];
-            Thread.Sleep(5);
-        }
-        return "refused without a line in the log";
+        Wait.Until(() => Refusals(server).Length > known, "a line about the rejected connection");
+        return Refusals(server)[known];
     }
 
     private static string[] Refusals(RealEtcd server) =>

@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Pki;
 
@@ -47,7 +46,8 @@ internal sealed class ManagedCluster(params string[] names) : IDisposable
         _members[name] = new ServerProcess(OurProgram.Server("--config-file", P($"{name}.yaml")));
     }
 
-    public Task WaitUntilServingAsync(string name) => UntilAsync($"{name}.log", "ready to serve client requests");
+    public Task WaitUntilServingAsync(string name) => _members[name].WaitUntilAsync(
+        () => Read($"{name}.log").Contains("ready to serve client requests", StringComparison.Ordinal), $"{name} does not serve");
 
     /// <summary>Waits until a file of the cluster has that text.</summary>
     public Task UntilAsync(string file, string text) => Wait.ForTextAsync(() => Read(file), text);

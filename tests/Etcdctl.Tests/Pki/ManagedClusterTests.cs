@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using Etcd.TestKit;
 using static Etcdctl.Tests.Pki.ManagedCluster;
 
 namespace Etcdctl.Tests.Pki;
@@ -188,11 +189,9 @@ public sealed class ManagedClusterTests
 
         // A member is removed only when the others have been connected for a while.
         string[] remove = ["member", "remove", $"{(ulong)c["id"]!:x}"];
-        while (await Tool.RunAsync(cluster.Root("a"), remove) is { Code: not 0 } failed)
-        {
-            Assert.Contains("unhealthy", failed.Error, StringComparison.Ordinal);
-            await Task.Delay(100, Cancelled);
-        }
+        ToolResult removal = await Wait.ForAsync(
+            () => Tool.RunAsync(cluster.Root("a"), remove), static result => !result.Error.Contains("unhealthy", StringComparison.Ordinal));
+        Assert.True(removal.Code == 0, removal.Error);
 
         Assert.Equal(HttpStatusCode.Gone, (await peer.GetAsync(members, Cancelled)).StatusCode);
         await cluster.UntilAsync("a.log", "the member was removed");

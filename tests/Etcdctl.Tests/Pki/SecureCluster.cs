@@ -1,5 +1,4 @@
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Pki;
 
@@ -81,5 +80,5 @@ internal sealed class SecureCluster : IDisposable
 
     private void Launch(string name) => _members[name] = new ServerProcess(_program, "--config-file", P($"{name}/etcd.yaml"));
 
-    private Task WaitUntilServingAsync(string name) => Wait.ForTextAsync(() => _members[name].Log, "ready to serve client requests");
+    private Task WaitUntilServingAsync(string name) => _members[name].WaitForTextAsync("ready to serve client requests");
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using Etcd.Client;
 using Etcd.Grpc.Client;
@@ -107,15 +106,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
 
     private static async Task WithServerAsync(string[] flags, Func<Task> use)
     {
-        using Process server = Process.Start(OurProgram.Server(flags))!;
-        try
-        {
-            await use();
-        }
-        finally
-        {
-            server.Kill();
-            await server.WaitForExitAsync(TestContext.Current.CancellationToken);
-        }
+        using var server = new ServerProcess(OurProgram.Server(flags));
+        await use();
     }
 }

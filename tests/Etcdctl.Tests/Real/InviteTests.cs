@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Etcdctl.Tests.Real;
 

@@ -16,7 +16,7 @@ public class LockTests(RealEtcdFixture fixture)
         RunningTool holding = Tool.Start("lock", "a", "--ttl", Ttl, "--endpoints", server.Endpoint);
         await holding.OutputAsync("a/");
 
-        await server.FreezeAsync();
+        server.Freeze();
         ToolResult result = await holding.Result;
 
         Assert.Equal((1, "Error: session expired\n"), (result.Code, result.Complaint));
@@ -30,7 +30,7 @@ public class LockTests(RealEtcdFixture fixture)
             "lock", "a", "--ttl", Ttl, "--endpoints", server.Endpoint, "--", "sh", "-c", "trap 'echo asked to end; exit' TERM; echo begun; while :; do sleep 0.1; done");
         await holding.OutputAsync("begun");
 
-        await server.FreezeAsync();
+        server.Freeze();
         ToolResult result = await holding.Result;
 
         Assert.Equal(1, result.Code);

@@ -99,12 +99,10 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
         foreach (int[] chunk in Enumerable.Range(0, 400).Chunk(100))
         {
             var puts = new TxnRequest { Success = { chunk.Select(static i => Operation.Put($"/slow/{i}", "v")) } };
-            while (await Record.ExceptionAsync(() => limited.Client.Kv.TxnAsync(puts, Token)) is not null)
-                await Task.Delay(100, Token);
+            await Wait.WhileThrowsAsync(() => limited.Client.Kv.TxnAsync(puts, Token), static (Exception _) => true);
         }
         long past = await limited.ArchivedAsync();
-        while (await Record.ExceptionAsync(() => limited.Client.Kv.DeleteAsync(KeyRange.Prefix("/slow/"), Token)) is not null)
-            await Task.Delay(100, Token);
+        await Wait.WhileThrowsAsync(() => limited.Client.Kv.DeleteAsync(KeyRange.Prefix("/slow/"), Token), static (Exception _) => true);
 
         ToolResult applied = await RunAsync(limited.Server, [limited.Url, "--rev", $"{past}", "--prefix", "/slow/", "--yes"]);
 

@@ -89,14 +89,14 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
 
         string[] third = [$"--endpoints={cluster.Endpoints.Split(',')[2]}", .. root[1..]];
         string shown = "";
-        for (int tries = 0; !shown.Contains("PREFIX", StringComparison.Ordinal); tries++)
+        await Wait.UntilAsync(async () =>
         {
-            Assert.True(tries < 100, shown);
             Task<ToolResult> top = Tool.RunAsync([.. root, "top", "--interval=500ms"]);
             while (!top.IsCompleted)
                 await Tool.RunAsync([.. third, "put", "/\u001b[2J/hot/key", "v"]);
             shown = (await top).Output;
-        }
+            return shown.Contains("PREFIX", StringComparison.Ordinal) ? null : shown;
+        });
         Assert.Matches("on a, b, c\n(?s:.*) root\n(?s:.*)PREFIX\n.*  /\\\\x1b\\[2J/hot/\n", shown);
     }
 

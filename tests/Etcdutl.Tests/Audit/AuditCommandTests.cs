@@ -18,14 +18,13 @@ public sealed class AuditCommandTests
         await member.StartAsync();
         await member.Client.Kv.PutAsync("app/config", "v");
         await member.Client.Kv.DeleteAsync("app/config");
-        string found = "";
-        for (int i = 0; i < 3000 && !found.Contains("deleted app/config", StringComparison.Ordinal); i++, await Task.Delay(10))
-            found = (await Tool.RunAsync("audit", "search", path, "--key", "app/config", "--since", "1h ago")).Succeeded().Output;
+        string found = await Wait.ForAsync(
+            async () => (await Tool.RunAsync("audit", "search", path, "--key", "app/config", "--since", "1h ago")).Succeeded().Output,
+            static output => output.Contains("deleted app/config", StringComparison.Ordinal));
         Assert.Matches(@"delete .*127\.0\.0\.1:\d+ .* OK .* deleted app/config", found);
         Assert.Matches(@"\d\d:\d\d:\d\d\.\d{3}Z ", found);
         string[] verify = ["audit", "verify", logs.Path, "--archive-url", member.Url];
-        for (int i = 0; i < 3000 && (await Tool.RunAsync(verify)).ExitCode != 0; i++)
-            await Task.Delay(10);
+        await Wait.ForAsync(() => Tool.RunAsync(verify), static result => result.ExitCode == 0);
         member.Server.Stop();
 
         Assert.EndsWith("no problem found\n", (await Tool.RunAsync(verify)).Succeeded().Output, StringComparison.Ordinal);

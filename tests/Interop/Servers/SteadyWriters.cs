@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 
 namespace Interop.Servers;
@@ -23,12 +24,7 @@ internal sealed class SteadyWriters : IAsyncDisposable
     public async Task WaitForAsync(int more)
     {
         int target = Acknowledged + more;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (Acknowledged < target)
-        {
-            Assert.False(patience.IsCancellationRequested, $"no progress: {Acknowledged} writes were acknowledged, {_failures} failed");
-            await Task.Delay(10);
-        }
+        await Wait.UntilAsync(() => Acknowledged >= target, "progress", () => $"{Acknowledged} writes succeeded, {_failures} failed");
     }
 
     /// <summary>Ends the writers and looks for everything that was acknowledged.</summary>

@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.TestKit;
-using Etcd.TestKit.Processes;
 
 namespace Packaging.Operations;
 
@@ -102,11 +100,7 @@ internal sealed class RunbookCluster : IDisposable
     /// <param name="commands">Repeated until they succeed.</param>
     public async Task<string> RepeatAsync(string commands)
     {
-        var since = Stopwatch.StartNew();
-        ToolResult result;
-        while ((result = Try(commands)).ExitCode != 0 && since.Elapsed < TimeSpan.FromMinutes(1))
-            await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
-        return result.Succeeded().Output;
+        return (await Wait.ForAsync(() => Task.FromResult(Try(commands)), static result => result.ExitCode == 0)).Output;
     }
 
     /// <summary>Writes a key through member a until the answer has a text: by default, until the write is accepted.</summary>

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Etcd.TestKit;
 using static Twin.Wire.RawExchange;
 
@@ -133,19 +132,9 @@ public sealed class MemberStateTests
     private static async Task<Server> LaunchAloneAsync(WireMember member)
     {
         Server server = member.Launch();
-        while (true)
-        {
-            Assert.True(server.IsRunning, server.Log);
-            try
-            {
-                member.Send("").Dispose();
-                return server;
-            }
-            catch (SocketException)
-            {
-                await Task.Delay(50);
-            }
-        }
+        await Wait.UntilAsync(() => !server.IsRunning || Record.Exception(() => member.Send("").Dispose()) is null);
+        Assert.True(server.IsRunning, server.Log);
+        return server;
     }
 
     private static Task ExpectAsync(WireMember member, string state, string usual, params (string Call, string Outcome)[] others) =>

@@ -2,12 +2,15 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace Etcd.TestKit.Processes;
+namespace Etcd.TestKit;
 
 /// <summary>One run of a server, ours or another maker's, with all that it prints. Disposing kills it.</summary>
 public sealed partial class ServerProcess : IDisposable
 {
     private const int SignalTerminate = 15, SignalContinue = 18, SignalStop = 19;
+
+    /// <summary>Kubernetes kills a pod that takes longer to stop.</summary>
+    private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(30);
 
     private readonly StringBuilder _log = new();
     private readonly Process _process;
@@ -46,18 +49,24 @@ public sealed partial class ServerProcess : IDisposable
 
     /// <summary>Waits for a condition that needs this process.</summary>
     /// <exception cref="InvalidOperationException">The process has exited first; the message has its log.</exception>
-    public void WaitUntil(Func<bool> holds, string otherwise) => Wait.Until(
-        () => holds() || (HasExited ? throw new InvalidOperationException($"{otherwise}: exit code {WaitForExit()}\n{Log}") : false),
-        otherwise, () => Log);
+    public void WaitUntil(Func<bool> holds, string otherwise) => Wait.Until(() => Check(holds, otherwise), otherwise, () => Log);
+
+    /// <inheritdoc cref="WaitUntil"/>
+    public Task WaitUntilAsync(Func<bool> holds, string otherwise) => Wait.UntilAsync(() => Check(holds, otherwise), otherwise, () => Log);
+
+    /// <summary>Waits for a text in <see cref="Log"/>, and fails as <see cref="WaitUntil"/> does.</summary>
+    public Task WaitForTextAsync(string text) => WaitUntilAsync(() => Log.Contains(text, StringComparison.Ordinal), $"no \"{text}\"");
 
     /// <summary>Sends SIGTERM, without waiting.</summary>
     public void BeginStop() => Signal(SignalTerminate);
 
     /// <summary>Sends SIGTERM, and returns the exit code.</summary>
+    /// <exception cref="InvalidOperationException">The process had exited already.</exception>
     public int Stop()
     {
+        MustRun("it cannot be stopped");
         BeginStop();
-        return WaitForExit();
+        return WaitForExit(s_stopLimit) ? ExitCode : throw new TimeoutException($"the process does not stop\n{Log}");
     }
 
     /// <summary>Sends SIGSTOP: the process holds its connections and does not respond.</summary>
@@ -88,6 +97,20 @@ public sealed partial class ServerProcess : IDisposable
     {
         Kill();
         _process.Dispose();
+    }
+
+    private bool Check(Func<bool> holds, string otherwise)
+    {
+        if (holds())
+            return true;
+        MustRun(otherwise);
+        return false;
+    }
+
+    private void MustRun(string otherwise)
+    {
+        if (HasExited)
+            throw new InvalidOperationException($"{otherwise}: exit code {WaitForExit()}\n{Log}");
     }
 
     private void Append(object sender, DataReceivedEventArgs line)

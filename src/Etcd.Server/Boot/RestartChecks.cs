@@ -1,4 +1,3 @@
-using System.Text;
 using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Store.Backend;
@@ -32,26 +31,6 @@ internal static class RestartChecks
                 $"version \"{version}\" is not supported",
                 $"the database has the layout of etcd {version.Major}.{version.Minor}: start that one, or convert the database with its `etcdutl migrate`");
         }
-    }
-
-    /// <summary>Go's etcd tells users and roles apart by their bytes. Here they are text, in which invalid bytes are all alike.</summary>
-    public static void CheckNames(IBackend backend)
-    {
-        foreach ((Bucket bucket, string kind) in new[] { (Bucket.AuthUsers, "user"), (Bucket.AuthRoles, "role") })
-        {
-            var names = new HashSet<string>(StringComparer.Ordinal);
-            foreach (byte[] name in backend.Scan(bucket).Select(static pair => pair.Key.ToArray()))
-            {
-                if (names.Add(Encoding.UTF8.GetString(name)))
-                    continue;
-                string word = $"$'{string.Concat(name.Select(Escape))}'";
-                throw new BootException(
-                    $"the {kind} {word} differs from another {kind} only in bytes that are not UTF-8",
-                    $"start Go's etcd again, add that {kind} with a name in UTF-8, and run with Go's client: etcdctl {kind} delete {word}");
-            }
-        }
-
-        static string Escape(byte value) => char.IsAsciiLetterOrDigit((char)value) ? $"{(char)value}" : $"\\x{value:x2}";
     }
 
     public static void CheckVersion(ClusterVersion? cluster)

@@ -68,7 +68,6 @@ internal sealed class StateLoader(
         try
         {
             RestartChecks.CheckLayout(backend);
-            RestartChecks.CheckNames(backend);
             bool mayBeAhead = DatabaseAheadOfLog.IsFromGo(backend, options) && !new DamageMarks(files, options).HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);

@@ -4,6 +4,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Boot;
 using Etcd.Server.Repairing;
 using Etcd.Server.Workers;
+using Etcd.Store.Auth;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Lifecycle;
@@ -94,6 +95,7 @@ public sealed class MemberRun
         {
             null => End(RunEnd.Removed, Replacement.OfRemoved(Options, Member.MemberId, members)),
             BootException explained => explained,
+            AmbiguousNameException name => Broken(name.Fix),
             _ when DiskErrors.IsNoSpace(cause.GetBaseException()) => Broken("make room on that disk, and start it again"),
             _ => Broken(Replacement.CureFor(Options, Member.MemberId, members, hasData: true)),
         };

@@ -14,6 +14,7 @@ internal static class AuthRecords
     private static readonly byte[] s_revisionKey = "authRevision"u8.ToArray();
 
     /// <exception cref="CorruptException">A record cannot be read.</exception>
+    /// <exception cref="AmbiguousNameException">Two names cannot be told apart.</exception>
     public static AuthView Load(IBackend backend)
     {
         AuthView view = AuthView.Empty;
@@ -22,8 +23,8 @@ internal static class AuthRecords
             return view.With(
                 enabled: backend.Get(Bucket.Auth, s_enabledKey) is { Length: 1 } enabled && enabled.Span[0] == 1,
                 revision: backend.Get(Bucket.Auth, s_revisionKey) is { Length: 8 } revision ? BinaryPrimitives.ReadUInt64BigEndian(revision.Span) : 0,
-                users: view.Users.AddRange(backend.Scan(Bucket.AuthUsers).Select(static pair => Named(User.Parser.ParseFrom(pair.Value.Span)))),
-                roles: view.Roles.AddRange(backend.Scan(Bucket.AuthRoles).Select(static pair => Named(Role.Parser.ParseFrom(pair.Value.Span)))));
+                users: view.Users.AddRange(ReadByName(backend, Bucket.AuthUsers, "user", User.Parser, static user => user.Name)),
+                roles: view.Roles.AddRange(ReadByName(backend, Bucket.AuthRoles, "role", Role.Parser, static role => role.Name)));
         }
         catch (InvalidProtocolBufferException e)
         {
@@ -49,7 +50,16 @@ internal static class AuthRecords
 
     public static void Delete(IBackend backend, Role role) => backend.Delete(Bucket.AuthRoles, role.Name.Memory);
 
-    private static KeyValuePair<string, User> Named(User user) => new(user.Name.ToStringUtf8(), user);
-
-    private static KeyValuePair<string, Role> Named(Role role) => new(role.Name.ToStringUtf8(), role);
+    private static Dictionary<string, T> ReadByName<T>(
+        IBackend backend, Bucket bucket, string kind, MessageParser<T> parser, Func<T, ByteString> nameOf)
+        where T : IMessage<T>
+    {
+        var records = new Dictionary<string, T>(StringComparer.Ordinal);
+        foreach (T record in backend.Scan(bucket).Select(pair => parser.ParseFrom(pair.Value.Span)))
+        {
+            if (!records.TryAdd(nameOf(record).ToStringUtf8(), record))
+                throw new AmbiguousNameException(kind, nameOf(record));
+        }
+        return records;
+    }
 }

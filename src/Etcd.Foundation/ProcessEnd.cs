@@ -33,6 +33,9 @@ public static unsafe partial class ProcessEnd
     /// <summary>Raised before an orderly exit, also one by <see cref="BySignal"/>.</summary>
     public static event Action? Exiting;
 
+    /// <summary>The time until an armed process is ended.</summary>
+    internal static long MillisecondsLeft => Volatile.Read(ref s_deadline) - Environment.TickCount64;
+
     /// <summary>For the program's Main: makes the other calls effective.</summary>
     public static void Arm()
     {
@@ -74,14 +77,12 @@ public static unsafe partial class ProcessEnd
     /// <summary>Ends the process with <see cref="BrokenStatus"/> if it still lives after a while. Of several calls, the earliest end counts.</summary>
     public static void Within(TimeSpan patience)
     {
-        if (s_deadlineMoved is null)
-            return;
         long wanted = Environment.TickCount64 + (long)patience.TotalMilliseconds, known = Volatile.Read(ref s_deadline);
         while (wanted < known)
         {
             long found = Interlocked.CompareExchange(ref s_deadline, wanted, known);
             if (found == known)
-                s_deadlineMoved.Set();
+                s_deadlineMoved?.Set();
             known = found;
         }
     }
@@ -151,7 +152,7 @@ public static unsafe partial class ProcessEnd
         while (true)
         {
             watchdog?.Feed();
-            long left = Volatile.Read(ref s_deadline) - Environment.TickCount64;
+            long left = MillisecondsLeft;
             if (left <= 0)
                 break;
             s_deadlineMoved!.WaitOne((int)Math.Min(left, FeedMilliseconds));

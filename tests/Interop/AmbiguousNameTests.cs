@@ -21,12 +21,10 @@ public sealed class AmbiguousNameTests
 
         Assert.Equal(1, member.WaitForEnd());
         string fix = (string)JsonNode.Parse(member.Log.Trim().Split('\n')[^1])!["cure"]!;
-        member.Launch(EtcdProgram.Debian());
-        member.WaitUntilServing();
+        member.Start(EtcdProgram.Debian());
         RunInBash(member, fix.Split(": ")[^1]);
         member.Stop();
-        member.Launch(EtcdProgram.Ours);
-        member.WaitUntilServing();
+        member.Start(EtcdProgram.Ours);
     }
 
     private static void RunInBash(EtcdProcess member, string commands)

@@ -115,8 +115,7 @@ public sealed class ClusterTests
             foreach (EtcdProcess member in cluster.Members)
             {
                 member.Stop();
-                member.Launch(program);
-                member.WaitUntilServing();
+                member.Start(program);
                 await writers.WaitForAsync(30);
             }
         }

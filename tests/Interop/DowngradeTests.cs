@@ -56,8 +56,7 @@ public sealed class DowngradeTests
     private static void Replace(EtcdProcess member, string program)
     {
         member.Stop();
-        member.Launch(program);
-        member.WaitUntilServing();
+        member.Start(program);
     }
 
     private static async Task WaitForVersionsAsync(EtcdProcess member, string expected)

@@ -192,15 +192,13 @@ public sealed class MixedVerdictTests
         EtcdProcess member = cluster.Members[0];
         member.Stop();
         member.Wrapper = ["env", "ETCD_MAX_LEARNERS=2"];
-        member.Launch(EtcdProgram.Ours);
-        member.WaitUntilServing();
+        member.Start(EtcdProgram.Ours);
         foreach (string name in (string[])["first", "second"])
             member.Ctl.Run("member", "add", name, "--learner", $"--peer-urls=http://127.0.0.1:{Ports.Next()}");
         member.Ctl.Run("put", "k", "v");
         member.Stop();
 
-        member.Launch(EtcdProgram.Debian());
-        member.WaitUntilServing();
+        member.Start(EtcdProgram.Debian());
 
         Assert.Equal(3, member.Ctl.Json("member", "list")["members"]!.AsArray().Count);
     }

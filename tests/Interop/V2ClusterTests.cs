@@ -59,8 +59,7 @@ public sealed partial class V2ClusterTests
             EtcdProcess other = cluster.Members.First(running => running != member);
             for (int i = 0; i < 60; i++)
                 await PutAsync(other, $"/v2/keys/seen/{written}", $"value={written++}");
-            member.Launch(EtcdProgram.Ours);
-            member.WaitUntilServing();
+            member.Start(EtcdProgram.Ours);
             while (seen < written)
             {
                 RawAnswer happened = await RawHttp.SendAsync(member.ClientPort, "GET", $"/v2/keys/seen?recursive=true&wait=true&waitIndex={next}");
@@ -78,7 +77,8 @@ public sealed partial class V2ClusterTests
     {
         // Without a leader for a moment, a request waits for the next one and may time out.
         RawAnswer answer = await Wait.ForAsync(
-            () => RawHttp.SendAsync(member.ClientPort, "PUT", key, form, Form), static sent => sent.Status is 200 or 201);
+            () => RawHttp.SendAsync(member.ClientPort, "PUT", key, form, Form), static sent => !MissingLeader().IsMatch(sent.Body));
+        Assert.True(answer.Status is 200 or 201, answer.Body);
         return JsonNode.Parse(answer.Body)!;
     }
 
@@ -96,4 +96,7 @@ public sealed partial class V2ClusterTests
 
     [GeneratedRegex(""","ttl":[0-9]+""")]
     private static partial Regex Remaining();
+
+    [GeneratedRegex("request timed out|no leader|leader changed|proposal dropped")]
+    private static partial Regex MissingLeader();
 }

@@ -16,8 +16,7 @@ public sealed class VersionCapTests
         member.Ctl.Run("put", "k", "v");
         member.Stop();
 
-        member.Launch(RealTool.RequireEtcd35("etcd"));
-        member.WaitUntilServing();
+        member.Start(RealTool.RequireEtcd35("etcd"));
 
         Assert.Equal("v", member.Ctl.Run("get", "k", "--print-value-only").Trim());
     }

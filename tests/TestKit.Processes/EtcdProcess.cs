@@ -77,10 +77,11 @@ public sealed class EtcdProcess : IDisposable
     }
 
     /// <summary>Starts the process and waits until that very process serves clients.</summary>
+    /// <param name="program">As in <see cref="Launch"/>.</param>
     /// <exception cref="InvalidOperationException">It has exited; the message has its log.</exception>
-    public void Start()
+    public void Start(string? program = null)
     {
-        Launch();
+        Launch(program);
         WaitUntilServing();
     }
 

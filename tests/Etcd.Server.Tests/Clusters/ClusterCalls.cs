@@ -12,6 +12,12 @@ namespace Etcd.Server.Tests.Clusters;
 /// <summary>What tests ask of members.</summary>
 internal static class ClusterCalls
 {
+    private static readonly EtcdError[] s_leaderIsMissing =
+    [
+        EtcdError.NoLeader, EtcdError.LeaderChanged, EtcdError.ProposalDropped,
+        EtcdError.Timeout, EtcdError.TimeoutDueToLeaderFail, EtcdError.TimeoutDueToConnectionLost,
+    ];
+
     /// <summary>Writes a key through a member.</summary>
     /// <returns>Its revision.</returns>
     public static async Task<long> PutAsync(this Member member, string key, string value = "v")
@@ -21,11 +27,9 @@ internal static class ClusterCalls
         return result.Error is { } error ? throw new EtcdException(error) : result.Revision;
     }
 
-    /// <summary>As <see cref="PutAsync"/>, tried again until it succeeds: leaders come and go.</summary>
-    public static async Task<long> PutSoonAsync(this Member member, string key, string value = "v")
-    {
-        return await Wait.WhileThrowsAsync(async () => await member.PutAsync(key, value), static (EtcdException _) => true);
-    }
+    /// <summary>As <see cref="PutAsync"/>, but it waits until the member has a leader that responds.</summary>
+    public static Task<long> PutSoonAsync(this Member member, string key, string value = "v") =>
+        Wait.WhileThrowsAsync(() => member.PutAsync(key, value), static (EtcdException failed) => s_leaderIsMissing.Contains(failed.Error));
 
     public static async Task CompactAsync(this Member member, long revision)
     {

@@ -25,7 +25,6 @@ public sealed class QuotaTests
         for (int i = 0; i < 60; i++)
             await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(Delete($"k{i}".PadRight(20_000)))));
         await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", new CompactionRequest { Revision = server.Member.Kv.CurrentRevision });
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         await Wait.UntilAsync(async () => (await server.Client.StatusAsync(PutPath, Put("k"))).IsOk);
     }
 
@@ -47,7 +46,6 @@ public sealed class QuotaTests
         await server.Client.AssertRefusedAsync(EtcdError.NoSpace, PutPath, put);
         var compaction = new CompactionRequest { Revision = server.Member.Kv.CurrentRevision };
         await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", compaction);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         await Wait.UntilAsync(async () => (await server.Client.StatusAsync(PutPath, put)).IsOk);
         Assert.Empty(server.Member.Alarms.Get(AlarmType.None));
     }

@@ -191,10 +191,11 @@ public sealed class WatchTests(ServerFixture fixture) : IClassFixture<ServerFixt
         ApiServer server = await ApiServer.StartAsync();
         await using IStreamCall<IMessage, WatchResponse> watch = await WatchAsync(server.Client, Create("k"));
         await NextAsync(watch);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var patience = new CancellationTokenSource();
         Task stopping = server.Host.StopAsync(EtcdError.Stopped, patience.Token);
         RpcException ended = await Assert.ThrowsAsync<RpcException>(async () => await NextAsync(watch));
         Assert.Equal(EtcdError.Stopped, ended.Status);
+        await patience.CancelAsync();
         await stopping;
         await server.DisposeAsync();
     }

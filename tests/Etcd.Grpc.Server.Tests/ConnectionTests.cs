@@ -201,10 +201,11 @@ public sealed class ConnectionTests
         await client.OpenCallAsync(1, "/test.Echo/Stream");
         await client.SendAsync(RawHttp2.Data, flags: 0, 1, Reply.Frame(1));
         await client.ReceiveUntilAsync(RawHttp2.Data);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+        using var patience = new CancellationTokenSource();
         Task stopping = server.Host.StopAsync(EtcdError.Stopped, patience.Token);
         byte[]? trailers = await client.ReceiveUntilAsync(RawHttp2.Headers);
         Assert.Contains("etcdserver: server stopped", Encoding.Latin1.GetString(trailers!), StringComparison.Ordinal);
+        await patience.CancelAsync();
         await stopping;
         await server.DisposeAsync();
     }

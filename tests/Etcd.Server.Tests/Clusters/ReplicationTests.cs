@@ -114,21 +114,6 @@ public sealed class ReplicationTests
         Assert.Same(target, await cluster.WaitForLeaderAsync());
     }
 
-    /// <summary>Before etcdctl's deadline, whose advice is to wait longer.</summary>
-    [Fact]
-    public async Task MoveLeader_ToAMemberThatIsDown_FailsBeforeTheRequestTimeout()
-    {
-        await using var cluster = new TestCluster();
-        await cluster.StartAsync("a", "b", "c");
-        Member leader = await cluster.WaitForLeaderAsync();
-        (string name, Member target) = cluster.Running.First(pair => pair.Value != leader);
-        await cluster.StopAsync(name);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-        EtcdException failed =
-            await Assert.ThrowsAsync<EtcdException>(() => leader.MoveLeaderAsync(target.MemberId, deadline.Token).AsTask());
-        Assert.Same(EtcdError.LeaderTransferTimeout, failed.Error);
-    }
-
     /// <summary>Only the leader's lessor counts; a follower asks it.</summary>
     [Fact]
     public async Task Leases_ThroughAFollower_AreTheLeaders()

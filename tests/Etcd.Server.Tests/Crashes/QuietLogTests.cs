@@ -18,7 +18,6 @@ public sealed class QuietLogTests
         await member.Ready;
         await member.PutAsync("last");
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         await Wait.UntilAsync(() => ReadCommitIndex(disk.AfterPowerCut(1), options) >= member.CommittedIndex);
 
         Assert.NotEqual(0, member.Rooms.Backend.PendingOperations);

@@ -31,8 +31,7 @@ public sealed class FolderTests : StoreContract, IDisposable
     [Fact, SystemTest]
     public async Task Create_ByRootInTheMembersFolder_BelongsToTheirUser()
     {
-        if (!FileOwner.CanBeSet)
-            Assert.Skip("only root can give files away");
+        RealTool.RequireRoot();
         var members = new FileOwner(4321, 4321);
         members.Take(Directory.CreateDirectory(_folder.Combine("timeline")).FullName);
         using IObjectStore store = ObjectStores.Open(Url);

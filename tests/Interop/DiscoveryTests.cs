@@ -82,17 +82,9 @@ public sealed class DiscoveryTests : IDisposable
     {
         // 3.4.23 ignores records of members without TLS.
         string debian = RealTool.RequireEtcd35("etcd");
-        DnsServer dns;
-        try
-        {
-            dns = new DnsServer(new IPEndPoint(new IPAddress([127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)]), 53));
-        }
-        catch (System.Net.Sockets.SocketException)
-        {
-            Assert.Skip("only root may listen on port 53");
-            return;
-        }
-        using (dns)
+        RealTool.RequirePrivileges("only root may listen on port 53");
+        byte[] address = [127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)];
+        using (var dns = new DnsServer(new IPEndPoint(new IPAddress(address), 53)))
         {
             string resolver = _folder.Combine("resolv.conf");
             await File.WriteAllTextAsync(resolver, $"nameserver {dns.EndPoint.Address}\n", Cancellation);
@@ -130,7 +122,7 @@ public sealed class DiscoveryTests : IDisposable
         }
         // The registry is not asked again.
         _members[0].Stop();
-        await Task.Run(_members[0].Start, Cancellation);
+        await Task.Run(() => _members[0].Start(), Cancellation);
     }
 
     private void AssertRefuses(string text, string cure, params string[] flags)

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 using Interop.Servers;
@@ -84,17 +83,9 @@ public sealed class GatewayTests : IDisposable
     {
         string debian = EtcdProgram.Debian();
         using EtcdProcess member = EtcdProcess.StartNew(_folder);
-        DnsServer dns;
-        try
-        {
-            dns = new DnsServer(new IPEndPoint(new IPAddress([127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)]), 53));
-        }
-        catch (SocketException)
-        {
-            Assert.Skip("only root may listen on port 53");
-            return;
-        }
-        using (dns)
+        RealTool.RequirePrivileges("only root may listen on port 53");
+        byte[] address = [127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)];
+        using (var dns = new DnsServer(new IPEndPoint(new IPAddress(address), 53)))
         {
             string resolver = _folder.Combine("resolv.conf");
             await File.WriteAllTextAsync(resolver, $"nameserver {dns.EndPoint.Address}\n", Cancellation);

@@ -18,7 +18,7 @@ public sealed partial class KubeletTests(TempDirectory packages) : IClassFixture
     public void Trial_OnARealNode_Passes(string trial)
     {
         RealTool.RequireFromConda("kubelet", "kubernetes-server", "./dev test --long");
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a kubelet needs root");
+        RealTool.RequirePrivileges("a kubelet needs root");
         if (!File.Exists(packages.Combine("SHA256SUMS")))
             Packages.Build([Path.Combine(Packages.Sources, "..", "out", "bin"), packages.Path, "image", "chart"]);
 

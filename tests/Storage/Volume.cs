@@ -15,7 +15,7 @@ internal sealed class Volume : IDisposable
     {
         try
         {
-            Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can mount a file system");
+            RealTool.RequirePrivileges("only root can mount a file system");
             Path = Mount(kind);
         }
         catch

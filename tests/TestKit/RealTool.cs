@@ -52,6 +52,14 @@ public static class RealTool
             ? Path.GetFullPath("..", Path.GetFullPath(Directory.EnumerateFiles(root, library, SearchOption.AllDirectories).First()))
             : throw Missing($"{peer} is not unpacked in .peers (./dev setup --long)");
 
+    /// <summary>For a test that the root of a user namespace can run too.</summary>
+    public static void RequirePrivileges(string reason)
+    {
+        Tier.RequireSystem("root");
+        if (!Environment.IsPrivilegedProcess)
+            throw Missing(reason);
+    }
+
     /// <summary>For a test that runs programs as other users. The root of a user namespace cannot do that.</summary>
     public static void RequireRoot()
     {

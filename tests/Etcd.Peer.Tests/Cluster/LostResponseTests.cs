@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Server.Peers;
+using Etcd.TestKit;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -10,7 +11,7 @@ public sealed class LostResponseTests
     public async Task Request_OnlyTheReceiverKnowsThatItsConnectionIsGone_FailsWithinSeconds()
     {
         const int Tcp = 6, Repair = 19, QuickAck = 12;
-        Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "TCP_REPAIR needs root");
+        RealTool.RequirePrivileges("TCP_REPAIR needs root");
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var calls = new PeerCalls(new PeerOptions { DialTimeout = TimeSpan.FromMinutes(1) });

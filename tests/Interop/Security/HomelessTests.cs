@@ -12,7 +12,7 @@ public sealed class HomelessTests : IDisposable
     [Fact]
     public async Task Cluster_WithoutHomeAndPasswdEntry_SpeaksMutualTls()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can give a process another passwd");
+        RealTool.RequirePrivileges("only root can give a process another passwd");
         string program = _folder.Combine("etcd"), passwd = _folder.Combine("passwd");
         await File.WriteAllTextAsync(passwd, "nobody:x:65534:65534::/nonexistent:/bin/false\n", TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(

@@ -12,7 +12,7 @@ public sealed class WithoutOpenSslTests : IDisposable
 
     public WithoutOpenSslTests()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can hide a library from a process");
+        RealTool.RequirePrivileges("only root can hide a library from a process");
         _program = _folder.Combine("etcd");
         File.WriteAllText(_folder.Combine("empty"), "");
         // In a file system view of its own, every OpenSSL that the loader knows is an empty file.

@@ -27,7 +27,7 @@ public sealed class DataRunbookTests
     [Fact]
     public async Task DiskFull_RoomIsMade_WritesAreAccepted()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can mount a small file system");
+        RealTool.RequirePrivileges("only root can mount a small file system");
         using var cluster = new RunbookCluster("a");
         using var disk = new SmallDisk(cluster.File("disk"));
         await cluster.StartAsync("a", setting: $"ETCD_DATA_DIR={disk.Path}/data");

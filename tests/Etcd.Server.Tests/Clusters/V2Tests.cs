@@ -32,6 +32,8 @@ public sealed class V2Tests
         await using var cluster = new TestCluster();
         cluster.Network.Disguises = static (url, versions) => url == TestCluster.PeerUrl("c") ? new PeerVersions("3.6.1", versions.Cluster) : versions;
         await cluster.StartAsync("a", "b", "c");
+        // A question that came before c listened is repeated only after a pause.
+        await Wait.UntilAsync(() => cluster["a"].HasGoMember);
         EtcdException refusal = await Assert.ThrowsAsync<EtcdException>(async () => await cluster["a"].ProposeV2Async(Put("/1/k", "x"), CancellationToken.None));
         Assert.StartsWith("etcdserver: member c runs etcd 3.6.1, which stops for ever", refusal.Message, StringComparison.Ordinal);
         Assert.Null(cluster["a"].V2.Get("/1/k", recursive: false, now: 0).Event);

@@ -88,6 +88,24 @@ check_commit() {
   esac
 }
 
+# Tests read the working tree, so their results hold for the commit only if no file was touched since its first step.
+sources_are_untouched() {
+  local file
+  [ "$(cat "$steps/commit" 2>/dev/null)" = "$(git rev-parse HEAD)" ] && [ -z "$(git status --porcelain)" ] || return 1
+  while IFS= read -r -d '' file; do [ ! "$file" -nt "$steps/commit" ] || return 1; done < <(git ls-files -z)
+}
+
+# The variables that choose other programs or fewer cases for the tests, or let them rewrite what they expect.
+unset_test_settings() {
+  local name
+  for name in $(compgen -e); do
+    case $name in
+      ETCD_TEST_* | ETCD_CRASH_* | ETCD_ALREADY_BUILT | ETCD_PUBLISHED_PROGRAMS | ETCD_CONSUMERS | ETCD_UNDER_TEST | RAFT_* | \
+        *_REWRITE | *_SEED | *_SEEDS | *_ROUNDS | *_MINUTES) say "a release ignores $name"; unset "$name" ;;
+    esac
+  done
+}
+
 make_release() {
   local version steps
   version=$(packaging/version.sh release)
@@ -95,10 +113,12 @@ make_release() {
   [ "$(id -u)" = 0 ] || fail "the trials of a release need root"
   if [ -n "${SIGNING_KEY:-}" ]; then SIGNING_KEY=$(realpath -e "$SIGNING_KEY") || fail "SIGNING_KEY must be the path of a key in PEM"; fi
   steps=$PWD/out/release/steps-$version-$(packaging/version.sh commit)
+  if ! sources_are_untouched; then rm -rf "$steps"; mkdir -p "$steps"; git rev-parse HEAD >"$steps/commit"; fi
   rm -rf "$steps/taken"
   mkdir -p "$steps"/{taken,test-results}
   # A test whose program is missing must fail, not be skipped.
   export CI=true
+  unset_test_settings
 
   # The page comes first, or the server would be compiled again for it.
   step page ./dev page
@@ -109,7 +129,9 @@ make_release() {
   side_by_side test_sources package_sources
   if [ -e "$steps/packages.passed" ]; then side_by_side try_on_machines try_on_kubernetes try_programs; fi
   exit_unless_all_passed
+  sources_are_untouched || fail "the sources have changed during this run; ./dev release starts over"
 
+  grep -shaF -A 1 '[SKIP]' "$steps"/test-results/*/log >&2 || true
   cp -alfT "$steps/packages" "out/release/$version"
   say "out/release/$version is ready, and nothing was published. This run took $((SECONDS / 60)) minutes"
 }

@@ -121,8 +121,10 @@ compile_programs() {
   if [[ $builds == *AllPrograms* && $tier == long && -z ${ETCD_TEST_NO_TRIALS:-} ]]; then cmd_publish; fi
 }
 
-# ReadyToRun code starts almost as quickly as machine code, and takes a fraction of the time to compile.
+# The crash tests restart this server sixty times, and ReadyToRun code needs seconds for each start. It compiles sooner, so --jit takes it.
 publish_with_fail_points() {
+  if [ -z "${ETCD_TEST_JIT:-}" ]; then publish_into out/tests-failpoints "$(runtime_id)" etcd -p:FailPoints=true; return; fi
+  rm -rf out/tests-failpoints
   say "publishing etcd with fail points"
   dotnet publish apps/etcd -c Release -r "$(runtime_id)" --no-self-contained -p:FailPoints=true -p:PublishReadyToRun=true \
     -p:RunAnalyzers=false -p:GenerateDocumentationFile=false -p:EnforceCodeStyleInBuild=false -p:NuGetAudit=false \

@@ -8,7 +8,7 @@ public static class OurProgram
     private static readonly string s_repository = Path.GetFullPath(Path.Combine(Golden.Root, "..", ".."));
     private static readonly string s_withFailPoints = Path.Combine(s_repository, "out/tests-failpoints/etcd");
 
-    /// <summary>The server with fail points, as ReadyToRun code.</summary>
+    /// <summary>The server with fail points, which only <c>./dev test</c> builds.</summary>
     public static string WithFailPoints => Require(s_withFailPoints);
 
     /// <summary>The program as machine code, which is what people run. With <c>ETCD_TEST_JIT=1</c> it is the ordinary build.</summary>

@@ -41,7 +41,7 @@ ensure_peer() {
 # ensure_from_debian RELEASE NAME PACKAGE …: packages of another release, unpacked in .peers/NAME.
 ensure_from_debian() {
   local release=$1; shift
-  if [ -d ".peers/$1" ]; then return; fi
+  if [ -d ".peers/$1" ] || [ -n "${ETCD_NO_INSTALL:-}" ]; then return; fi
   say "unpacking ${*:2} of Debian $release in .peers/$1"
   packaging/fetch-debian.sh "$release" ".peers/$1" "${@:2}" || say "${*:2} could not be fetched; tests with them will say so"
 }
@@ -73,7 +73,7 @@ ensure_from_npm() {
 
 ensure_node_client() {
   local folder=tests/Consumers/node
-  if [ -d $folder/node_modules ]; then return; fi
+  if [ -d $folder/node_modules ] || [ -n "${ETCD_NO_INSTALL:-}" ]; then return; fi
   ensure_packages npm:npm
   if ! command -v npm >/dev/null; then return; fi
   (cd $folder && npm ci --no-audit --no-fund --silent) || say "npm could not install the etcd3 client; its tests will say so"

@@ -16,6 +16,9 @@ count_results() {
     }'
 }
 
+# has_run CLASS|TEST FOLDER: for the folder of a whole run.
+has_run() { elements_of test "$2"/*/results.xml | grep -vF 'result="NotRun"' | grep -E " (type|method)=\"([^\"]*[.+])?$1[\"+]" >/dev/null; }
+
 # report_project FOLDER: fails if the project has failed.
 report_project() {
   local passed failed skipped seconds report

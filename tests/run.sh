@@ -8,7 +8,7 @@ source tests/results.sh
 # run_tests [--system | --long] [--jit] [NAME …]
 run_tests() {
   # The functions that this one calls read these variables. The tier is local, system, long, or named for the first two together.
-  local tier='' word names=() selected projects system_projects results
+  local tier='' word names=() selected projects system_projects results status=0
   for word in "$@"; do
     case $word in
       --quick) tier=local ;;
@@ -34,38 +34,46 @@ run_tests() {
   # shellcheck disable=SC2086
   ensure_needs "$tier" $system_projects
 
-  rm -rf "$results"
   mkdir -p "$results"
+  exec 8<"$results"
+  # A second run would delete the failures of the first.
+  if command -v flock >/dev/null && ! flock --nonblock 8; then say "waiting for the other run that writes $results"; flock 8; fi
+  rm -rf "${results:?}"/*
   # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
   # Write protection of compiled code costs up to a tenth more.
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 ETCD_TEST_TIER=$tier
-  run_projects
+  run_projects 8<&-
   case $tier in
     local) say "left out: the tests of ./dev test --system and --long" ;;
     system | named) say "left out: the tests of ./dev test --long" ;;
   esac
-  report_run "$results"
+  for word in ${names[@]+"${names[@]}"}; do
+    if [ -n "$(projects_named "$word")" ] || has_run "${word##*[.+]}" "$results"; then continue; fi
+    say "$word ran no test: it belongs to another tier (--system, --long), or has no test of its own"
+    status=1
+  done
+  report_run "$results" && return $status
 }
+
+# projects_named WORD: Store means Etcd.Store.Tests, and not Etcd.Archive.Stores.Tests as well.
+projects_named() { if [ -d "tests/Etcd.$1.Tests" ]; then echo "Etcd.$1.Tests"; else test_projects | grep -iF -- "$1"; fi; }
 
 # select_tests WORD …: a line "PROJECT [FILTER]" for each project, class or test that a word means.
 select_tests() {
-  local word files class test
+  local word files class test project
   for word in "$@"; do
-    # Store means Etcd.Store.Tests, and not Etcd.Archive.Stores.Tests as well.
-    if [ -d "tests/Etcd.$word.Tests" ]; then echo "Etcd.$word.Tests"; continue; fi
-    if test_projects | grep -iF -- "$word"; then continue; fi
-    class='*' test='*'
-    if files=$(find_in_tests "class $word\b"); then
-      class=$word
-    elif files=$(find_in_tests "^ *public .*\b${word##*.}\("); then
-      test=${word##*.}
-      if [ "$word" != "$test" ]; then
-        class=${word%.*}
-        class=${class##*.} files=$(xargs grep -lE "class $class\b" <<<"$files" || true)
-      fi
+    if projects_named "$word"; then continue; fi
+    class=${word##*[.+]} test='*'
+    if ! files=$(find_in_tests "class $class\b"); then
+      class=${word%.*} test=${word##*.}
+      class=${class##*[.+]} files=$(find_in_tests "^ *public .*\b$test\(" || true)
+      # A class may inherit the test from another file.
+      if [ "$word" = "$test" ]; then class='*'; elif [ -n "$files" ]; then files=$(find_in_tests "class $class\b" || true); fi
     fi
     if [ -z "$files" ]; then say "no test project, class or test is called $word"; return 2; fi
-    cut -d/ -f2 <<<"$files" | sort -u | sed "s|\$| /*/*/$class/$test|"
+    # A nested class is called Outer+Inner.
+    if [ "$class" != '*' ]; then class="($class)|($class+*)|(*+$class)"; fi
+    cut -d/ -f2 <<<"$files" | sort -u | while read -r project; do echo "$project /*/*/$class/$test"; done
   done
 }
 

@@ -10,14 +10,19 @@ run_projects() {
     elif [ "$(trait_of "$project" Runs)" = Calm ]; then calm+=" $project"
     else shared+=" $project"; fi
   done
-  trap 'stop_tests; exit 130' INT TERM
+  trap 'stop_tests; exit 130' INT TERM HUP
   # Without job control, background processes would ignore SIGINT, and so would the servers that tests stop by it.
   set -m
   compile_programs &
   local compiler=$!
   # One worker runs the projects that need no compiled program. The others start when the compiler is done.
   if [ "$workers" -gt 1 ]; then run_each "$early" & fi
-  wait $compiler || { stop_tests; fail "the programs for the tests could not be compiled"; }
+  if ! wait $compiler; then
+    stop_tests
+    # A folder without results counts as a failure.
+    for project in $projects; do mkdir -p "$results/$project"; done
+    fail "the programs for the tests could not be compiled"
+  fi
   run_in_parallel $((workers - 1)) "$shared $early"
   wait
   run_in_parallel "$workers" "$calm"
@@ -74,7 +79,7 @@ run_project() {
 }
 
 stop_tests() {
-  trap '' INT TERM
+  trap '' INT TERM HUP
   local process
   # Workers first, each with its process group, so that they start nothing more.
   for process in $(jobs -p); do kill -- "-$process" 2>/dev/null || true; done

@@ -280,7 +280,7 @@ internal sealed class LeaderSteps
     {
         // A single voter needs no confirmation, if it is this member. Unlike etcd, a leader that removed itself asks the voter that is left:
         // that one may lead already.
-        bool isAlone = _raft.Tracker.IsSingleton && _raft.Tracker.Config.Voters.Contains(_raft.Id);
+        bool isAlone = _raft.Tracker.IsSoleVoter(_raft.Id);
         if (isAlone || _raft.Config.ReadOnlyOption == ReadOnlyOption.LeaseBased || IsConfirmedByAsker(request.From))
         {
             AnswerRead(request, _raft.Log.Committed);

@@ -12,15 +12,15 @@ internal sealed class ProgressTracker
 
     public ProgressMap Progress { get; private set; } = new();
 
-    /// <summary>There is exactly one voter.</summary>
-    public bool IsSingleton => Config.Voters is { IsJoint: false, Incoming.Count: 1 };
-
     /// <summary>The highest index that the voters hold by quorum.</summary>
     public ulong Committed => Config.Voters.CommittedIndex(_acknowledged);
 
     /// <summary>A quorum was heard from since <see cref="Etcd.Raft.Progress.RecentActive"/> was last cleared.</summary>
     public bool IsQuorumActive =>
         Config.Voters.Tally(voter => Progress.Find(voter) is { IsLearner: false } progress ? progress.RecentActive : null) == VoteResult.Won;
+
+    /// <summary>Whether no other member votes, in either half of a joint configuration.</summary>
+    public bool IsSoleVoter(ulong id) => Config.Voters.Ids.Span is [var only] && only == id;
 
     public void Switch(TrackerConfig config, ProgressMap progress) => (Config, Progress) = (config, progress);
 

@@ -136,6 +136,20 @@ public sealed class ReadIndexTests
         Assert.Contains(sent, static message => message.Type == MessageType.Heartbeat);
     }
 
+    [Fact]
+    public void Read_AtTheOnlyVoterOfAJointConfiguration_IsServed()
+    {
+        var leader = new TestNode(1, [1]);
+        leader.Raft.Campaign();
+        leader.Settle();
+        leader.Raft.ApplyConfChange(new ConfChangeV2(ConfChangeTransition.JointExplicit, [new(ConfChangeType.AddLearnerNode, 2)], default));
+
+        leader.Raft.ReadIndex("own"u8.ToArray());
+        leader.Settle();
+
+        Assert.Equal(1ul, Assert.Single(leader.ReadStates).Index);
+    }
+
     private static Message Question(ulong asker) =>
         new() { Type = MessageType.ReadIndex, From = asker, To = 1, Entries = [new Entry(0, 0, EntryType.Normal, "q"u8.ToArray())] };
 

@@ -22,25 +22,7 @@ internal sealed class Election(RaftCore raft)
     public bool IsPromotable => raft.OwnProgress is { IsLearner: false } && !raft.Log.HasUnstableSnapshot;
 
     /// <summary>A member that does not know its newest configuration yet might win by an old one.</summary>
-    public bool HasUnappliedConfChanges
-    {
-        get
-        {
-            ulong next = raft.Log.Applied + 1;
-            while (next <= raft.Log.Committed)
-            {
-                RaftError? error = raft.Log.Slice(next, raft.Log.Committed + 1, raft.Log.MaxApplyingBytes, out ReadOnlyMemory<Entry> page);
-                Invariant.Holds(error is null && page.Length > 0, $"error scanning unapplied entries [{next}, {raft.Log.Committed + 1}): {error}");
-                foreach (ref readonly Entry entry in page.Span)
-                {
-                    if (entry.Type != EntryType.Normal)
-                        return true;
-                }
-                next += (ulong)page.Length;
-            }
-            return false;
-        }
-    }
+    public bool HasUnappliedConfChanges => ConfChangesIn(raft.Log.Applied + 1, raft.Log.Committed + 1).Any();
 
     /// <summary>One tick of a member that does not lead.</summary>
     public void Tick()
@@ -65,6 +47,7 @@ internal sealed class Election(RaftCore raft)
             raft.Lines.Write(RaftLogLevel.Warning, $"{raft.Id:x} is unpromotable and can not campaign");
             return;
         }
+        CommitEarlierConfChanges();
         if (HasUnappliedConfChanges)
         {
             raft.Lines.Write(RaftLogLevel.Warning, $"{raft.Id:x} cannot campaign at term {raft.Term} since there are still pending configuration changes to apply");
@@ -156,6 +139,30 @@ internal sealed class Election(RaftCore raft)
     {
         WriteVerdict("rejected", vote, "from");
         raft.Send(new Message { Type = MessageRules.VoteResponse(vote.Type), From = raft.Id, To = vote.From, Term = raft.Term, Reject = true });
+    }
+
+    /// <summary>Commits all configuration changes but the last: a leader appends one only after it has applied the one before.</summary>
+    /// <remarks>A power cut can keep entries and lose the commit index that came with them. This member would then campaign in a
+    /// configuration that is two changes old, and could win beside the real leader.</remarks>
+    private void CommitEarlierConfChanges()
+    {
+        if (!raft.Config.DisableConfChangeValidation)
+            raft.Log.CommitTo(ConfChangesIn(raft.Log.Committed + 1, raft.Log.LastIndex + 1).SkipLast(1).LastOrDefault());
+    }
+
+    /// <summary>The indexes of the configuration changes in [next, end).</summary>
+    private IEnumerable<ulong> ConfChangesIn(ulong next, ulong end)
+    {
+        while (next < end)
+        {
+            RaftError? error = raft.Log.Slice(next, end, raft.Log.MaxApplyingBytes, out ReadOnlyMemory<Entry> page);
+            Invariant.Holds(error is null && page.Length > 0, $"error scanning unapplied entries [{next}, {end}): {error}");
+            for (int i = 0; i < page.Length; i++, next++)
+            {
+                if (page.Span[i].Type != EntryType.Normal)
+                    yield return next;
+            }
+        }
     }
 
     private void WriteVerdict(string verdict, Message vote, string preposition)

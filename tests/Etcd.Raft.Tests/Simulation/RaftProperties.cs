@@ -1,16 +1,16 @@
 using Etcd.Foundation;
+using Etcd.RaftChecks.Model;
+using Etcd.RaftChecks.Schedules;
+using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Raft.Tests.Simulation;
 
-/// <summary>Raft's promises under random schedules: messages lost, doubled, late and out of order; partitions; crashes at any
-/// point of saving; changing members; compaction; reads; transfers.</summary>
-/// <remarks>RAFT_SIM_SEED runs the seeds from that one on, RAFT_SIM_SEEDS that many: to replay a failure or to search all night.</remarks>
+/// <summary>Fixed seeds of Raft's random schedules (sim/RaftChecks).</summary>
+/// <remarks>RAFT_SIM_SEED runs the seeds from that one on, and RAFT_SIM_SEEDS that many.</remarks>
 public sealed class RaftProperties
 {
-    private const int StepsPerSeed = 6000;
-
     private static readonly ulong s_firstSeed = FromEnvironment("RAFT_SIM_SEED", 1);
-    private static readonly ulong s_seeds = FromEnvironment("RAFT_SIM_SEEDS", 250);
+    private static readonly ulong s_seeds = FromEnvironment("RAFT_SIM_SEEDS", 500);
 
     [Fact]
     public void RandomSchedules_AnySeed_KeepAllPromisesAndRecover()
@@ -19,61 +19,59 @@ public sealed class RaftProperties
         ulong stuck = 0;
         for (ulong seed = s_firstSeed; seed < s_firstSeed + s_seeds; seed++)
         {
-            var cluster = new SimCluster(seed);
-            try
-            {
-                Run(cluster);
-                if (!cluster.Recovers())
-                {
-                    Assert.True(cluster.IsUnelectable(), "no progress after everything was healed");
-                    stuck++;
-                }
-                committed += cluster.Committed;
-            }
-            catch (Exception error)
-            {
-                Assert.Fail($"seed {seed}: {error}\n{cluster}");
-            }
+            var run = new RandomRun(seed);
+            if (Record.Exception(() => stuck += run.Run() ? 0u : 1) is { } failure)
+                Assert.Fail($"./dev sim raft --seed {seed}: {failure}\n{run.Cluster}");
+            committed += run.Cluster.History.Committed.Index;
         }
         Assert.True(stuck <= 1 + s_seeds / 200, $"{stuck} of {s_seeds} clusters could not elect anybody any more");
         // A schedule in which nothing happens proves nothing.
-        Assert.True(committed > s_seeds * 5, $"only {committed} entries were committed in {s_seeds} runs");
+        Assert.True(committed > s_seeds * 30, $"only {committed} entries were committed in {s_seeds} runs");
     }
 
-    [Theory]
-    [InlineData(nameof(Mutation.VoteIsNotSaved))]
-    [InlineData(nameof(Mutation.EntriesAreNotSaved))]
-    [InlineData(nameof(Mutation.AcknowledgesTooMuch))]
-    [InlineData(nameof(Mutation.VotesForOutdatedLog))]
-    [InlineData(nameof(Mutation.AppendsWithoutCheck))]
-    [InlineData(nameof(Mutation.HeartbeatCommitsUnmatched))]
-    [InlineData(nameof(Mutation.CommitsOldTermsByCounting))]
-    [InlineData(nameof(Mutation.ReadsNeedNoQuorum))]
-    [InlineData(nameof(Mutation.RejectedVotesCount))]
-    public void RandomSchedules_PlantedBug_IsFound(string mutation)
+    [Theory, SystemTest]
+    [InlineData(Mutation.VoteIsNotSaved, "votes")]
+    [InlineData(Mutation.EntriesAreNotSaved, "match")]
+    [InlineData(Mutation.AcknowledgesTooMuch, "match")]
+    [InlineData(Mutation.VotesForOutdatedLog, "leader completeness")]
+    [InlineData(Mutation.AppendsWithoutCheck, "log matching")]
+    [InlineData(Mutation.HeartbeatCommitsUnmatched, "commit rule")]
+    [InlineData(Mutation.CommitsOldTermsByCounting, "commit rule")]
+    [InlineData(Mutation.ReadsNeedNoQuorum, "stale read")]
+    [InlineData(Mutation.RejectedVotesCount, "election safety")]
+    [InlineData(Mutation.CountsEarlierAcknowledgements, "match")]
+    [InlineData(Mutation.CommitsUnconfirmedEntries, "state machine safety")]
+    public void RandomSchedules_PlantedBug_IsFound(Mutation mutation, string rule)
     {
-        const int MostSeeds = 5000;
-        for (ulong seed = 1; seed <= MostSeeds; seed++)
-        {
-            try
-            {
-                Run(new SimCluster(seed, Enum.Parse<Mutation>(mutation)));
-            }
-            catch (Exception found) when (found is SafetyViolationException or InvariantException)
-            {
-                TestContext.Current.SendDiagnosticMessage($"{mutation} found by seed {seed}: {found.Message}");
-                return;
-            }
-        }
-        Assert.Fail($"{mutation} was not found by {MostSeeds} seeds");
+        const int MaxSeeds = 5000;
+        IEnumerable<InvariantException> findings = Enumerable.Range(1, MaxSeeds)
+            .Select(seed => Record.Exception(() => new RandomRun((ulong)seed, Mutations.Plant(mutation)).Run()))
+            .OfType<InvariantException>();
+
+        Assert.True(findings.Any(found => found.Message.StartsWith(rule, StringComparison.Ordinal)), $"not found by {MaxSeeds} seeds");
+    }
+
+    [Fact]
+    public void EachOption_IsDrawnOrExcused()
+    {
+        string[] excused =
+        [
+            // These belong to the member, or decide nothing.
+            nameof(RaftConfig.Id), nameof(RaftConfig.Storage), nameof(RaftConfig.Applied), nameof(RaftConfig.Logger),
+            nameof(RaftConfig.Dialect),
+            // Leases need clocks that hardly drift, and unchecked changes need a caller that checks them. The server uses neither.
+            nameof(RaftConfig.ReadOnlyOption), nameof(RaftConfig.DisableConfChangeValidation),
+        ];
+        var storage = new RaftChecks.Model.Storage(new Disk(new LogPrefix()));
+        var random = new SimRandom(1);
+        RaftConfig[] drawn = [.. Enumerable.Range(0, 100).Select(i => Options.Draw(random, checkQuorum: i % 2 == 0).For(1, storage))];
+
+        IEnumerable<string> constant = typeof(RaftConfig).GetProperties()
+            .Where(option => drawn.Select(option.GetValue).Distinct().Count() == 1).Select(static option => option.Name);
+
+        Assert.Equal(excused.Order(StringComparer.Ordinal), constant.Order(StringComparer.Ordinal));
     }
 
     private static ulong FromEnvironment(string name, ulong otherwise) =>
         ulong.TryParse(Environment.GetEnvironmentVariable(name), out ulong value) ? value : otherwise;
-
-    private static void Run(SimCluster cluster)
-    {
-        for (int step = 0; step < StepsPerSeed; step++)
-            cluster.Step();
-    }
 }

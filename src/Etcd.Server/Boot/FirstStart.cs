@@ -18,10 +18,10 @@ internal static class FirstStart
             && (state.Term <= BootstrapTerm || state.Vote == memberId);
     }
 
-    /// <summary>The first start reached nobody, and it either wrote no entry or had other settings. Nobody relies on this member then, so
-    /// it may become another. Without its first entries, it would wait for a leader for ever.</summary>
+    /// <summary>The first start reached nobody, and it either saved no hard state or had other settings. Nobody relies on this member
+    /// then, so it may become another. Unless its first entries are committed, it would wait for a leader for ever.</summary>
     public static bool MustBeRepeated(BootedMember restarted, MemberOptions options) =>
-        !options.JoinExisting && MetNobody(restarted) && (restarted.Storage.LastIndex == 0
+        !options.JoinExisting && MetNobody(restarted) && (restarted.Storage.InitialState().HardState.IsEmpty
             || (options.ClusterDiscovery is null && NewMember.Identify(options) is { } wanted && !wanted.IsSameAs(restarted)));
 
     /// <summary>A pod then begins again under a new id, so a vote that it has given does not matter. It may have been removed meanwhile,

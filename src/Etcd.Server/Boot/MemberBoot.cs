@@ -215,7 +215,7 @@ internal sealed class MemberBoot
                 return loaded;
             if (!_options.DiscardsUnusedLog)
                 _self ??= await NewMember.DecideAsync(_options, _calls, _clock, _log, cancellationToken);
-            if (_self?.IsSameAs(loaded) == true)
+            if (_self?.IsSameAs(loaded) == true && loaded.Storage.LastIndex == 0)
                 return loaded with { Bootstrap = _self.Peers };
         }
         catch

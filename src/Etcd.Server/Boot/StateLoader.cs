@@ -82,6 +82,7 @@ internal sealed class StateLoader(
             if (mayBeAhead && DatabaseAheadOfLog.AsSnapshot(rooms, recovery, start) is { } ahead)
                 (start, recovery) = (ahead.Metadata, ContinueAfter(ahead, recovery, rooms.Cluster.Current.Version));
             RestartChecks.CheckNotBehind(recovery.Contents, start, backend.ConsistentIndex, options);
+            recovery = AdoptTermOfLastEntry(recovery);
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
@@ -183,11 +184,18 @@ internal sealed class StateLoader(
 
     /// <summary>The saved commit index lags after a crash, and what the database has applied was committed. A leader that had not
     /// applied that much again could send no snapshot, and so never commit it, if its only follower needs one.</summary>
-    private static WalRecovery CommitUpTo(ulong consistentIndex, WalRecovery recovery)
+    private static WalRecovery CommitUpTo(ulong consistentIndex, WalRecovery recovery) =>
+        consistentIndex > recovery.HardState.Commit ? SaveState(recovery, recovery.HardState with { Commit = consistentIndex }) : recovery;
+
+    /// <summary>A power cut can keep a new leader's entries and lose the hard state with its term. A member that is forced to go on
+    /// alone would append entries of a lower term, and such a log is rejected as damaged.</summary>
+    private static WalRecovery AdoptTermOfLastEntry(WalRecovery recovery) =>
+        recovery.Entries is [.., var last] && last.Term > Math.Max(recovery.HardState.Term, FirstStart.BootstrapTerm)
+            ? SaveState(recovery, recovery.HardState with { Term = last.Term, Vote = RaftIds.None })
+            : recovery;
+
+    private static WalRecovery SaveState(WalRecovery recovery, HardState state)
     {
-        if (consistentIndex <= recovery.HardState.Commit)
-            return recovery;
-        HardState state = recovery.HardState with { Commit = consistentIndex };
         recovery.Log.Save(state, []);
         return recovery with { Contents = recovery.Contents with { HardState = state } };
     }

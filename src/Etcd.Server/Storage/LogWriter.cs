@@ -118,7 +118,7 @@ internal sealed class LogWriter(
             if (append.Snapshot is { IsEmpty: false } snapshot)
             {
                 SaveBatch(ref state);
-                SaveReceived(snapshot);
+                SaveReceived(snapshot, new HardState(append.Term, append.Vote, snapshot.Metadata.Index));
                 received = snapshot.Metadata.Index;
             }
             // Entries that replace earlier ones begin a batch of their own.
@@ -181,14 +181,16 @@ internal sealed class LogWriter(
         "saved to the write-ahead log",
         ("entries", _entries.Count), ("first-index", _entries.Count > 0 ? _entries[0].Index : 0), ("last-index", _entries.Count > 0 ? _entries[^1].Index : 0), ("term", state.Term), LogField.Hex("vote", state.Vote), ("commit", state.Commit));
 
-    /// <summary>A snapshot of the leader: its file, then its record, then (with what follows) the hard state that makes it count.</summary>
-    private void SaveReceived(Snapshot snapshot)
+    /// <summary>A snapshot of the leader: its file, then its record, then the hard state that makes it count.</summary>
+    /// <remarks>That state precedes the next entries. If a power cut kept them without it, the log would have a gap.</remarks>
+    private void SaveReceived(Snapshot snapshot, HardState committing)
     {
         FailPoint.Reach("raftBeforeSaveSnap");
         directory.Save(snapshot);
         SnapshotMetadata position = snapshot.Metadata;
         SaveRecord(new WalSnapshot(position.Index, position.Term, position.ConfState));
         FailPoint.Reach("raftAfterSaveSnap");
+        log.Save(committing, []);
     }
 
     private void SaveRecord(in WalSnapshot position)

@@ -19,6 +19,15 @@ internal sealed class CertInfoCommand : ICfsslCommand
 
     public IReadOnlyList<string> Flags => ["cert", "csr", "domain", "serial", "aki", "db-config"];
 
+    /// <summary>Whether the program runs as cfssl-certinfo: by its name, or by its first flag if it has been renamed.</summary>
+    public bool IsMeant(string[] programPaths, string[] arguments)
+    {
+        string[] names = [.. programPaths.Select(static path => Path.GetFileName(path))];
+        if (names.Any(name => name.Contains(Name, StringComparison.Ordinal)))
+            return !VersionCommand.IsMeant(arguments);
+        return !names.Contains("cfssl") && arguments is [['-', .. var flag], ..] && Flags.Contains(flag.TrimStart('-').Split('=')[0]);
+    }
+
     public async Task RunAsync(CommandContext context)
     {
         CfsslOptions options = context.Options;

@@ -21,7 +21,7 @@ internal sealed class Cluster
     /// <param name="trace">Gets a line for each step.</param>
     public Cluster(ClusterSetup setup, TextWriter? trace = null)
     {
-        (Setup, _trace, History) = (setup, trace, new History(setup.EmptyLog, 0, 0));
+        (Setup, _trace, History) = (setup, trace, new History(setup.EmptyLog, TermsWithLeader: 0));
         Members = [.. Enumerable.Range(1, setup.Size).Select(id => new Member((ulong)id, setup))];
         _views = [.. Members.Select(static member => member.View())];
     }

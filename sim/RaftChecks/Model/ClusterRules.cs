@@ -87,7 +87,7 @@ internal static class ClusterRules
             Invariant.Holds(member.Leads && log.Last.Term == member.State.Term, $"commit rule: {member.Id} is not the leader of {log}");
             Invariant.Holds(IsQuorum(member.Config, id => members[id - 1].Disk.Log.Contains(log)), $"commit: no quorum has saved {log}");
         }
-        return history with { Committed = log, CommitTerm = log.Last.Term };
+        return history with { Committed = log };
     }
 
     private static void CheckMatches(MemberView leader, MemberView[] members)

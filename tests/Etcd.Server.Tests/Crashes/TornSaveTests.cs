@@ -16,7 +16,7 @@ namespace Etcd.Server.Tests.Crashes;
 /// <summary>A save writes entries and then the hard state, so a power cut can keep the entries alone.</summary>
 public sealed class TornSaveTests
 {
-    private static readonly WalOptions s_options = new() { SegmentBytes = 1 << 20 };
+    private static readonly WalOptions s_options = new() { SegmentBytes = 1 << 20, PreparesSegmentsInBackground = false };
 
     [Theory]
     [InlineData(true)]

@@ -79,7 +79,7 @@ internal sealed class RandomRun
 
         void Add(int[] weights, Action<Member> happen) => _events.AddRange(Enumerable.Repeat(happen, _random.Pick(weights)));
 
-        void AddInput(int[] weights, Func<Member, Input> draw) => Add(weights, member => TryDo(member, draw(member)));
+        void AddInput(int[] weights, Func<Member, Input> draw) => Add(weights, member => DoIfAble(member, draw(member)));
     }
 
     private ConfChangeV2 DrawJointChange()
@@ -120,16 +120,22 @@ internal sealed class RandomRun
         {
             Member member = Cluster.Members[(first + offset) % size];
             Input[] work = [.. member.Work.Where(input => !_conditions.Stalls(member.Id, input))];
-            if (work.Length > 0)
-                return TryDo(member, _random.Pick(work));
+            if (work.Length == 0)
+                continue;
+            Do(member, _random.Pick(work));
+            return true;
         }
         return false;
     }
 
-    private bool TryDo(Member member, Input input)
+    private void DoIfAble(Member member, Input input)
     {
-        if (member.Node is null || _conditions.Stalls(member.Id, input))
-            return false;
+        if (member.Node is not null && !_conditions.Stalls(member.Id, input))
+            Do(member, input);
+    }
+
+    private void Do(Member member, Input input)
+    {
         DiskContent before = member.Disk.Written;
         Cluster.Do(member.Id, input);
         if (IsRareWrite(before, member.Disk.Written) && _random.Chance(_timedFaultChance))
@@ -138,7 +144,6 @@ internal sealed class RandomRun
             Start(member);
             ChangeConditions();
         }
-        return true;
     }
 
     /// <summary>A vote, a snapshot, a truncation or a membership change.</summary>

@@ -82,9 +82,7 @@ public sealed class DiscoveryTests : IDisposable
     {
         // 3.4.23 ignores records of members without TLS.
         string debian = RealTool.RequireEtcd35("etcd");
-        RealTool.RequirePrivileges("only root may listen on port 53");
-        byte[] address = [127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)];
-        using (var dns = new DnsServer(new IPEndPoint(new IPAddress(address), 53)))
+        using (DnsServer dns = NameServer.Start())
         {
             string resolver = _folder.Combine("resolv.conf");
             await File.WriteAllTextAsync(resolver, $"nameserver {dns.EndPoint.Address}\n", Cancellation);

@@ -1,4 +1,3 @@
-using System.Net;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 using Interop.Servers;
@@ -83,9 +82,7 @@ public sealed class GatewayTests : IDisposable
     {
         string debian = EtcdProgram.Debian();
         using EtcdProcess member = EtcdProcess.StartNew(_folder);
-        RealTool.RequirePrivileges("only root may listen on port 53");
-        byte[] address = [127, (byte)Random.Shared.Next(1, 255), (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)];
-        using (var dns = new DnsServer(new IPEndPoint(new IPAddress(address), 53)))
+        using (DnsServer dns = NameServer.Start())
         {
             string resolver = _folder.Combine("resolv.conf");
             await File.WriteAllTextAsync(resolver, $"nameserver {dns.EndPoint.Address}\n", Cancellation);

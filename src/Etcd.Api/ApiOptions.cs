@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Security;
 
@@ -17,7 +18,7 @@ public sealed record ApiOptions
     public int MaxRequestBytes { get; set; } = 1_572_864;
 
     /// <summary>Watch responses above this size are split for clients that allow it: the largest request, and 512 KiB for gRPC's own bytes.</summary>
-    public long WatchFragmentBytes => MaxRequestBytes + (512L << 10);
+    public long WatchFragmentBytes => (long)MaxRequestBytes + Limit.Of(512 << 10, least: 1);
 
     /// <summary><c>--watch-progress-notify-interval</c>.</summary>
     public TimeSpan WatchProgressInterval { get; set; } = TimeSpan.FromMinutes(10);

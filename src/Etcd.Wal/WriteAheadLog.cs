@@ -17,7 +17,7 @@ namespace Etcd.Wal;
 public sealed class WriteAheadLog : IDisposable
 {
     // Larger batches go to the file in pieces, so that the buffer stays small.
-    private const int WriteBytes = 1024 * 1024;
+    private static int WriteBytes => Limit.Of(1024 * 1024, least: 512);
 
     // Writes up to this size gain more from blocks that were written before than writing them twice costs. It is their running mean that
     // counts, or one small write among large ones would have the next 256 KB written twice.

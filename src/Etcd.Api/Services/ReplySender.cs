@@ -10,8 +10,8 @@ namespace Etcd.Api.Services;
 /// <remarks>While the backlog has no room, the pieces are small, so no response waits for another.</remarks>
 internal sealed class ReplySender(TimeProvider clock)
 {
-    /// <summary>Bytes written between two flushes.</summary>
-    public const int PieceBytes = 128 * 1024;
+    /// <summary>Bytes written between two flushes. A small response fits into one piece.</summary>
+    public static int PieceBytes => 8 * StoredReply.SmallBytes;
 
     /// <summary>A piece may turn out twice as long, and has to fit the block that each HTTP/2 stream has for itself.</summary>
     private const int SmallPieceBytes = 480;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Raft;
 using Etcd.Server.CatchingUp;
 using Etcd.Server.Loop;
@@ -8,7 +9,7 @@ namespace Etcd.Server.Boot;
 /// <summary>Configures raft for a member whose files have been loaded.</summary>
 internal static class RaftSetup
 {
-    private const ulong MessageBytes = 1024 * 1024;
+    private static ulong MessageBytes => (ulong)Limit.Of(1024 * 1024, least: 64);
 
     public static RaftNode NewNode(
         BootedMember booted, MemberOptions options, CatchUp catchUp, LogLimits limits, RaftLogger raftLog, TimeProvider clock)
@@ -24,7 +25,7 @@ internal static class RaftSetup
             AsyncStorageWrites = true,
             AppliesUnsavedEntries = options.ServesAheadOfDisk,
             MaxSizePerMsg = MessageBytes,
-            MaxInflightMsgs = 512,
+            MaxInflightMsgs = Limit.Of(512, least: 2),
             MaxInflightBytes = Math.Max(MessageBytes, (ulong)limits.InflightBytes),
             CheckQuorum = true,
             PreVote = options.PreVote,

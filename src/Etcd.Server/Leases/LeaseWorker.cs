@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
@@ -26,7 +27,7 @@ internal sealed class LeaseWorker(
     private const int CheckpointsPerScan = 1000;
 
     // Revocations go in small rounds, each after the one before is applied: a client's write waits for one round at most.
-    private const int RevocationsPerRound = 100;
+    private static int RevocationsPerRound => Limit.Of(100, least: 1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(10);
 
     // With slow commits, rounds overlap, so that as many leases end as in etcd: a thousand a second.

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
@@ -11,7 +12,7 @@ internal sealed class LoopInbox(Action wake, Func<long> maxReceivedBytes)
 {
     /// <summary>Messages of other members that may wait, etcd's queue length for each of the two kinds. Proposals are counted apart, so that
     /// they never crowd out heartbeats.</summary>
-    private const int MaxReceived = 4096;
+    private static int MaxReceived => Limit.Of(4096, least: 64);
 
     private readonly MessageAllowance _receivedProposals = new(MaxReceived, maxReceivedBytes);
     private readonly MessageAllowance _receivedOthers = new(MaxReceived, maxReceivedBytes);

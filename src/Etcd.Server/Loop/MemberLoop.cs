@@ -31,10 +31,10 @@ namespace Etcd.Server.Loop;
 internal sealed class MemberLoop
 {
     /// <summary>Proposals in one raft message: bounds how long heartbeats wait for a batch.</summary>
-    private const int MaxBatch = 4096;
+    private static int MaxBatch => Limit.Of(4096, least: 1);
 
     /// <summary>Bytes of proposals in one raft message, which a follower sends to the leader as a whole.</summary>
-    private const int MaxBatchBytes = 1024 * 1024;
+    private static int MaxBatchBytes => Limit.Of(1024 * 1024, least: 128);
 
     /// <summary>Heartbeat intervals (500 ms by default) after which an unanswered read index is asked for again.</summary>
     private const int ReadIndexRetryTicks = 5;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 
@@ -9,7 +10,7 @@ namespace Etcd.Server.Loop;
 internal sealed class ReceivedAppends(RaftNode raft, LoopInbox inbox, LogBacklog backlog)
 {
     /// <summary>More than a leader has on their way, and few enough to leave the inbox room for heartbeats.</summary>
-    private const int MostHeld = 1024;
+    private static int MostHeld => Limit.Of(1024, least: 3);
 
     private readonly Queue<Message> _held = new();
 

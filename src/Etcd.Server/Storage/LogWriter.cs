@@ -25,7 +25,7 @@ internal sealed class LogWriter(
     Logger lines)
 {
     /// <summary>Payload that is written at once: more would only need more memory.</summary>
-    private const long MaxBatchBytes = 4 << 20;
+    private static long MaxBatchBytes => Limit.Of(4 << 20, least: 64);
 
     private readonly Lock _writing = new();
     private readonly List<Entry> _entries = [];

@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -15,7 +16,7 @@ namespace Etcd.Server.Workers;
 internal sealed class Defragmenter : IDisposable
 {
     // Pages of 4 KiB: half a megabyte, so that a sync of the log waits for little.
-    private const int PagesPerStep = 128;
+    private static int PagesPerStep => Limit.Of(128, least: 1);
 
     // Of the time, when nobody waits for the result, the loop works this part.
     private const int RestPerWork = 9;

@@ -10,7 +10,7 @@ namespace Etcd.Store.Backend;
 public static class FileCleaning
 {
     /// <summary>A step reads and syncs so much, and a sync of the log may have to wait for both.</summary>
-    public const int StepBytes = 1 << 20;
+    public static int StepBytes => Limit.Of(1 << 20, least: 1024);
 
     /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile. Commits wait for the
     /// last step, and for each step once writes have doubled the copy.</summary>

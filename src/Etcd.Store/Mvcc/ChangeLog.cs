@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 
@@ -16,7 +17,7 @@ internal readonly record struct Change(Revision Revision, bool IsDelete, ReadOnl
 /// <param name="maxBytes">Of the records, which a commit cannot free while they are listed. A small put can write a large one, with <c>ignore_value</c>.</param>
 internal sealed class ChangeLog(long maxBytes)
 {
-    private const int MaxChanges = 50_000;
+    private static int MaxChanges => Limit.Of(50_000, least: 2);
     private readonly List<Change> _changes = [];
     private long _bytes;
 

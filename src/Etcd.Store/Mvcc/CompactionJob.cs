@@ -47,7 +47,7 @@ public sealed class CompactionHandle
 /// <param name="previousWasFinished">Only then the hash is one that other members would compute.</param>
 internal sealed class CompactionJob(KeyIndex index, long revision, long previous, bool previousWasFinished) : IRecordJudge
 {
-    private const int RecordsPerPin = 256;
+    private static int RecordsPerPin => Limit.Of(256, least: 1);
 
     private long _judged;
     private KeyValueHasher _hasher;

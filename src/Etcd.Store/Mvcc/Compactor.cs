@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc.Index;
 
@@ -10,7 +11,8 @@ namespace Etcd.Store.Mvcc;
 internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int batchLimit, StoreCounts counts)
 {
     private const int MaxHashes = 10;
-    private const int LeastSliceKeys = 250, MostSliceKeys = 1000;
+    private const int MostSliceKeys = 1000;
+    private static int LeastSliceKeys => Limit.Of(250, least: 1);
 
     /// <summary>With batches of one size, quick writers add records faster than compactions remove them, and the database grows without end.</summary>
     private const int RecordsPerPut = 4, MaxBatchRecords = 16_000;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Memory;
 
 namespace Etcd.Store.Mvcc;
@@ -12,7 +13,7 @@ public sealed record MvccOptions
 
     /// <summary>Bytes of events that wait in one watch stream before its watchers fall behind. A slow client costs about this much
     /// memory.</summary>
-    public long WatchQueueBytes { get; init; } = 8 << 20;
+    public long WatchQueueBytes { get; init; } = Limit.Of(8 << 20, least: 256);
 
     /// <summary>Limits watches, and the events of all streams together.</summary>
     public MemoryAccountant Memory { get; init; } = new();

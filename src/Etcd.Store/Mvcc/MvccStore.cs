@@ -17,7 +17,7 @@ namespace Etcd.Store.Mvcc;
 public sealed class MvccStore : IDisposable
 {
     /// <summary>2 MB of index pages.</summary>
-    private const int MostCopiedPages = 1024;
+    private static int MostCopiedPages => Limit.Of(1024, least: 1);
 
     /// <summary>Until the commit, a deleted key has a place in the batch, in its history and in the database's tree.</summary>
     private const int DeletedKeyBytes = 200;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Store.Mvcc.Index;
 
 namespace Etcd.Store.Mvcc;
@@ -7,7 +8,8 @@ namespace Etcd.Store.Mvcc;
 /// a past revision never changes, so a page takes that of the page before, less the keys between the two.</remarks>
 internal sealed class PastCounts
 {
-    private const int Lists = 64, LeastKeys = 1000, MostKeyBytes = 1024;
+    private const int Lists = 64, MostKeyBytes = 1024;
+    private static int LeastKeys => Limit.Of(1000, least: 2);
 
     // A race for a slot costs one full count.
     private readonly Known?[] _known = new Known?[Lists];

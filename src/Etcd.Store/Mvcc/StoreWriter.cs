@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -9,7 +10,8 @@ namespace Etcd.Store.Mvcc;
 /// <remarks>Between <see cref="Begin"/> and <see cref="End"/> reads of the same request see its changes.</remarks>
 internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeaseKeys leases, ChangeLog changes, StoreCounts counts)
 {
-    private const int DeleteChunkKeys = 1024, DeleteChunkBytes = 256 << 10;
+    private const int DeleteChunkBytes = 256 << 10;
+    private static int DeleteChunkKeys => Limit.Of(1024, least: 2);
     private readonly List<byte[]> _doomed = [];
     private long _main;
     private int _sub;

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Numerics;
+using Etcd.Foundation.FailPoints;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Store.Mvcc;
 
@@ -10,7 +12,7 @@ namespace Etcd.Store.Mvcc;
 public abstract class StoredReply : IDisposable
 {
     /// <summary>An answer of up to one HTTP/2 frame is copied at once. The records of a larger one stay in the store, and wait for its client.</summary>
-    public const int SmallBytes = 16 * 1024;
+    public static int SmallBytes => Limit.Of(16 * 1024, least: 64);
 
     /// <summary>Most calls of <see cref="CatchUp"/> between two that do something.</summary>
     private const int MostSkipped = 64;

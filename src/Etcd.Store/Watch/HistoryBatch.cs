@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using Etcd.Foundation.FailPoints;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Mvcc.Index;
@@ -9,10 +11,10 @@ namespace Etcd.Store.Watch;
 internal sealed class HistoryBatch
 {
     /// <summary>Revisions that are looked at in one batch.</summary>
-    public const int MaxRevisions = 1000;
+    public static int MaxRevisions => Limit.Of(1000, least: 1);
 
     /// <summary>Bytes of events that are collected in one batch, about.</summary>
-    private const long MaxBytes = 4 << 20;
+    private static long MaxBytes => Limit.Of(4 << 20, least: 256);
 
     private readonly Dictionary<Watcher, List<FoundEvent>> _events = [];
     private readonly long _maxCopiedBytes;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Memory;
 using Etcd.Store.Mvcc;
 
@@ -8,7 +9,7 @@ namespace Etcd.Store.Watch;
 internal sealed class WatchBudget(MvccOptions options)
 {
     /// <summary>The responses that Go's etcd queues for a stream before its watchers fall behind.</summary>
-    public const int MinPieces = 128;
+    public static int MinPieces => Limit.Of(128, least: 2);
 
     /// <summary>With less, clients that keep up would be sent to history by every batch of writes.</summary>
     private const long LeastBytes = 32 << 10;
@@ -16,7 +17,7 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>A watcher with its places in the tables; a range has a node of the tree besides.</summary>
     private const int WatchBytes = 240, RangeBytes = 96;
 
-    private const long MostCopiedAtOnce = 64 << 20;
+    private static long MostCopiedAtOnce => Limit.Of(64 << 20, least: 256);
 
     private long _bytesInRound, _mostKeptBytes;
 

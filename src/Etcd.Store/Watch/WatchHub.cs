@@ -18,7 +18,8 @@ namespace Etcd.Store.Watch;
 /// history is read from the database.</remarks>
 public sealed class WatchHub : IDisposable
 {
-    private const int MaxWatchersPerStep = 512, MaxClosedPerStep = 64;
+    private const int MaxClosedPerStep = 64;
+    private static int MaxWatchersPerStep => Limit.Of(512, least: 1);
 
     /// <summary>Attempts in a row, some seconds, after which watchers are cancelled. A repair usually ends their streams before, and
     /// clients resume those by themselves.</summary>

@@ -1,3 +1,5 @@
+using Etcd.Foundation.FailPoints;
+
 namespace Etcd.Store.Watch;
 
 /// <summary>Responses of one stream that wait to be sent. The hub adds, one reader takes.</summary>
@@ -7,7 +9,7 @@ namespace Etcd.Store.Watch;
 internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragmentBytes)
 {
     /// <summary>A piece with this many bytes does not grow.</summary>
-    private const long MaxPieceBytes = 512 << 10;
+    private static long MaxPieceBytes => Limit.Of(512 << 10, least: 128);
 
     private readonly Lock _lock = new();
     private readonly Queue<QueuedPiece> _pieces = new();
@@ -199,7 +201,7 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
         foreach (FoundEvent found in events)
             bytes += found.Encoded?.Length ?? 0;
         bool isStored = events[^1].Encoded is null || bytes > budget.QueueBytes;
-        bool joins = !isStored && open is { IsStored: false, Bytes: < MaxPieceBytes } && _bytes < budget.QueueBytes;
+        bool joins = !isStored && open is { IsStored: false } && open.Bytes < MaxPieceBytes && _bytes < budget.QueueBytes;
         if (!joins && _eventPieces > 0 && (_eventPieces >= budget.MaxPieces || _bytes >= budget.QueueBytes))
         {
             _somebodyWaits = true;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Etcd.Encryption;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
 
@@ -11,7 +12,7 @@ namespace Etcd.Wal.Records;
 internal static class EntryBatch
 {
     /// <summary>A batch ends with the entry that reaches this size.</summary>
-    private const int FullBytes = 64 << 10;
+    private static int FullBytes => Limit.Of(64 << 10, least: 64);
 
     /// <summary>Encrypts the first entries.</summary>
     /// <param name="buffer">Replaced if it is too small.</param>

@@ -100,7 +100,7 @@ internal static class RequestRanges
     private static NamedRange RangeOf(RangeRequestFields range) => new(range.Key, range.RangeEnd)
     {
         MaxKeys = range.CountOnly ? 0 : range.StopsAtLimit ? range.Limit : long.MaxValue,
-        BytesPerKey = range.SortTarget is SortTarget.Key or SortTarget.Mod ? ListedBytes : SortedBytes,
+        BytesPerKey = range.SortTarget is SortTarget.Key ? ListedBytes : SortedBytes,
         IsShown = true,
         IsPast = range.Revision > 0,
     };

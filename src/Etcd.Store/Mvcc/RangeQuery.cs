@@ -185,12 +185,20 @@ internal sealed class RangeQuery(PastCounts? pastCounts = null) : IDisposable
                 items.Reverse();
                 break;
             case SortTarget.Mod:
-                Order(items, static (x, y) => x.Main.CompareTo(y.Main), request.SortOrder);
+                SortByRevision(items, request.SortOrder);
                 break;
             default:
                 SortByRecord(view, items, request.SortTarget, request.SortOrder);
                 break;
         }
+    }
+
+    private static void SortByRevision(Span<Revision> items, SortOrder order)
+    {
+        var keys = new (long Number, int Position)[items.Length];
+        for (int i = 0; i < items.Length; i++)
+            keys[i] = (order == SortOrder.Descend ? -items[i].Main : items[i].Main, i);
+        keys.AsSpan().Sort(items);
     }
 
     private void SortByRecord(in ReadView view, Span<Revision> items, SortTarget target, SortOrder order)
@@ -224,9 +232,9 @@ internal sealed class RangeQuery(PastCounts? pastCounts = null) : IDisposable
     }
 
     // Ties stay in key order (etcd promises nothing); the tie breaker makes an unstable sort a stable one.
-    private static void Order<T>(Span<T> items, Comparison<T> compare, SortOrder order, Comparison<T>? breakTie = null)
+    private static void Order<T>(Span<T> items, Comparison<T> compare, SortOrder order, Comparison<T> breakTie)
     {
         Comparison<T> directed = order == SortOrder.Descend ? (x, y) => compare(y, x) : compare;
-        items.Sort(breakTie is null ? directed : (x, y) => directed(x, y) is var result && result != 0 ? result : breakTie(x, y));
+        items.Sort((x, y) => directed(x, y) is var result && result != 0 ? result : breakTie(x, y));
     }
 }

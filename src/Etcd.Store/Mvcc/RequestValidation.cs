@@ -51,9 +51,12 @@ public static class RequestValidation
     }
 
     /// <summary>True if no put or delete is anywhere in the (valid) TxnRequest.</summary>
-    public static bool IsReadOnly(ReadOnlySpan<byte> txnRequest) => All(txnRequest, static operation => operation.Kind == RequestOpKind.Range);
+    public static bool IsReadOnly(ReadOnlySpan<byte> txnRequest) => All(
+        txnRequest,
+        static operation => operation.Kind == RequestOpKind.Txn ? IsReadOnly(operation.Request) : operation.Kind == RequestOpKind.Range);
 
-    /// <summary>True if every range in the (valid, read-only) TxnRequest is serializable, so no read barrier is needed.</summary>
+    /// <summary>True if the (valid) TxnRequest has only serializable ranges, so no read barrier is needed.</summary>
+    /// <remarks>Compat: Go sends a request with a nested transaction through the log, so its result is never stale.</remarks>
     public static bool IsSerializable(ReadOnlySpan<byte> txnRequest) => All(
         txnRequest,
         static operation => operation.Kind == RequestOpKind.Range && RangeRequestFields.Parse(operation.Request).Serializable);
@@ -135,8 +138,7 @@ public static class RequestValidation
     {
         foreach (ReadOnlySpan<byte> operation in operations)
         {
-            RequestOpFields fields = RequestOpFields.Parse(operation);
-            if (fields.Kind == RequestOpKind.Txn ? !All(fields.Request, test) : !test(fields))
+            if (!test(RequestOpFields.Parse(operation)))
                 return false;
         }
         return true;

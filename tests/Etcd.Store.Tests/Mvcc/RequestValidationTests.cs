@@ -100,17 +100,18 @@ public class RequestValidationTests
     }
 
     [Fact]
-    public void IsReadOnly_And_IsSerializable_LookIntoNestedTransactions()
+    public void NestedTransaction_MayBeReadOnly_AndIsNeverSerializable()
     {
         RequestOp local = new() { RequestRange = new RangeRequest { Key = Key("a"), Serializable = true } };
-        byte[] serializable = new TxnRequest { Success = { local, new RequestOp { RequestTxn = new TxnRequest { Failure = { local } } } } }.ToByteArray();
-        byte[] linearizable = new TxnRequest { Success = { local, new RequestOp { RequestTxn = new TxnRequest { Failure = { Get("b") } } } } }.ToByteArray();
+        byte[] serializable = new TxnRequest { Success = { local } }.ToByteArray();
+        byte[] linearizable = new TxnRequest { Success = { local, new RequestOp { RequestTxn = new TxnRequest { Failure = { local } } } } }.ToByteArray();
         byte[] writing = new TxnRequest
         {
             Success = { new RequestOp { RequestTxn = new TxnRequest { Failure = { new RequestOp { RequestPut = new PutRequest { Key = Key("b") } } } } } },
         }.ToByteArray();
         Assert.Equal((true, true), (RequestValidation.IsReadOnly(serializable), RequestValidation.IsSerializable(serializable)));
         Assert.Equal((true, false), (RequestValidation.IsReadOnly(linearizable), RequestValidation.IsSerializable(linearizable)));
+        Assert.False(RequestValidation.IsSerializable(new TxnRequest { Success = { local }, Failure = { Get("b") } }.ToByteArray()));
         Assert.False(RequestValidation.IsReadOnly(writing));
     }
 

@@ -56,6 +56,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         bool known = index.Seek(key, out KeyEntry entry);
         bool exists = known && !entry.IsTombstone;
         KeyEntry old = entry;
+        Revision previous = exists ? BeforeRequest(old) : default;
         var fields = new KeyValueFields
         {
             Key = key,
@@ -72,7 +73,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         entry.Version = fields.Version;
         Finish(key, ref entry, tombstone: false, lease != 0);
         MoveLease(KeyOf(record, key.Length), old, exists, lease);
-        changes.Add(new Change(new Revision(_main, _sub), IsDelete: false, record, exists ? old.Mod : default));
+        changes.Add(new Change(new Revision(_main, _sub), IsDelete: false, record, previous));
         counts.Put(key.Length + value.Length);
         _sub++;
     }
@@ -116,6 +117,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         if (!index.Seek(key, out KeyEntry entry) || entry.IsTombstone)
             return false;
         KeyEntry old = entry;
+        Revision previous = BeforeRequest(old);
         Memory<byte> record = Append(new KeyValueFields { Key = key }, tombstone: true);
         index.PushHistory(ref entry);
         index.NoteDeletion(_main, key.Length);
@@ -123,11 +125,15 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         entry.Version = 0;
         Finish(key, ref entry, tombstone: true, hasLease: false);
         MoveLease(KeyOf(record, key.Length), old, existed: true, lease: 0);
-        changes.Add(new Change(new Revision(_main, _sub), IsDelete: true, record, old.Mod));
+        changes.Add(new Change(new Revision(_main, _sub), IsDelete: true, record, previous));
         changes.Deletions?.Deleted(key);
         _sub++;
         return true;
     }
+
+    /// <summary>The pair that watchers get as the previous one. A delete without an end may remove what its transaction has put.</summary>
+    private Revision BeforeRequest(in KeyEntry entry) =>
+        entry.ModMain < _main ? entry.Mod : index.View.TryResolve(entry, _main - 1, out Revision before) ? before : default;
 
     private Memory<byte> Append(in KeyValueFields fields, bool tombstone)
     {

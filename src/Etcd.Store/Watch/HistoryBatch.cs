@@ -81,9 +81,13 @@ internal sealed class HistoryBatch
     /// <summary>The pair that a change replaced; empty if there was none, it is damaged, or a compaction has removed it.</summary>
     /// <param name="previous">Its revision, if there is one.</param>
     public static ReadOnlySpan<byte> Previous(
-        ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records, out Revision previous)
+        ReadOnlySpan<byte> key, ReadOnlySpan<byte> change, Revision revision, IndexSnapshot index, BackendView records,
+        out Revision previous)
     {
         previous = default;
+        // The put has created the key, perhaps after its own transaction deleted it.
+        if (KeyValueFields.Parse(change).CreateRevision == revision.Main)
+            return default;
         if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out previous))
             return default;
         return !records.IsQuarantined(previous) && records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
@@ -132,7 +136,8 @@ internal sealed class HistoryBatch
             if (cursor.Revision.Main < watcher.NextRevision || watcher.Filters(cursor.IsTombstone))
                 continue;
             byte[]? encoded = _listedBytes > _maxCopiedBytes ? null
-                : watcher.WantsPrevious ? withPrevious ??= Encode(cursor, Previous(key, cursor.Revision, index, records, out _))
+                : watcher.WantsPrevious
+                    ? withPrevious ??= Encode(cursor, Previous(key, cursor.Value, cursor.Revision, index, records, out _))
                 : plain ??= Encode(cursor, previous: default);
             if (!_events.TryGetValue(watcher, out var events))
                 _events[watcher] = events = [];

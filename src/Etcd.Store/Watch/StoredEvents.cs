@@ -139,7 +139,7 @@ public sealed class StoredEvents
                     continue;
                 Revision replaced = default;
                 ReadOnlySpan<byte> previous =
-                    _watcher.WantsPrevious ? HistoryBatch.Previous(Key, Revision, _index, _records, out replaced) : default;
+                    _watcher.WantsPrevious ? HistoryBatch.Previous(Key, _record.Value, Revision, _index, _records, out replaced) : default;
                 Previous = previous.IsEmpty ? null : replaced;
                 return new EventParts(IsDelete, _record.Value, _main, previous);
             }

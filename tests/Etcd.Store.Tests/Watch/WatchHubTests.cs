@@ -254,6 +254,26 @@ public class WatchHubTests
         Assert.Equal([2, 3], reader.ReadEvents().Select(change => change.Kv.ModRevision));
     }
 
+    [Theory]
+    [InlineData(true, "old", "old")]
+    [InlineData(false, "old", null)]
+    public void KeyChangesTwiceInARevision_LiveOrFromHistory_PreviousPairIsOfTheRevisionBefore(bool putsFirst, string first, string? second)
+    {
+        using var fixture = new StoreFixture();
+        using WatchReader live = new(fixture.Store.Watches), late = new(fixture.Store.Watches);
+        fixture.Put("a", "old");
+        Watch(live, "a", flags: WatchFlags.PreviousKeyValue);
+        ByteString key = ByteString.CopyFromUtf8("a");
+        RequestOp put = new() { RequestPut = new() { Key = key, Value = key } };
+        RequestOp delete = new() { RequestDeleteRange = new() { Key = key, RangeEnd = ByteString.CopyFrom(0) } };
+        fixture.Txn(new TxnRequest { Success = { putsFirst ? put : delete, putsFirst ? delete : put } });
+        late.Stream.Create(new WatchCreate(key.Memory, default, 3, 0, WatchFlags.PreviousKeyValue));
+        fixture.Store.Watches.CatchUpStep();
+
+        Assert.Equal([first, second], live.ReadEvents().Select(static change => change.PrevKv?.Value.ToStringUtf8()));
+        Assert.Equal([first, second], late.ReadEvents().Select(static change => change.PrevKv?.Value.ToStringUtf8()));
+    }
+
     private static void Watch(WatchReader reader, string key, string end = "", WatchFlags flags = WatchFlags.None) =>
         reader.Stream.Create(new WatchCreate(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(end), 0, 0, flags));
 }

@@ -80,6 +80,23 @@ public sealed class CrashTests
     }
 
     [Fact]
+    public void PowerCut_AfterAKillInAnyOperation_LeavesWhatTheSecondStartFound()
+    {
+        for (int at = 1; at <= 40; at++)
+        {
+            var disk = new CrashDisk(at) { Fault = operation => operation.Ordinal == at ? DiskFault.PowerCut : DiskFault.None };
+            var workload = new Workload(1);
+            Assert.Throws<PowerCutException>(() => workload.Run(disk, Options(true)));
+            disk.EndProgram();
+            disk.SyncDirectory("/");
+            Workload resumed = workload.Resume(disk, Options(true), at);
+            disk.Fault = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.PowerCut : DiskFault.None;
+            Assert.Throws<PowerCutException>(() => resumed.Run(disk, Options(true)));
+            AssertRecovers(disk.AfterPowerCut(at), resumed, Options(true), $"killed in operation {at}");
+        }
+    }
+
+    [Fact]
     public void Open_CreationCutOff_StartsAnEmptyDatabase()
     {
         for (int seed = 0; seed < 60; seed++)

@@ -51,6 +51,11 @@ internal sealed class DatabaseFile : IDisposable
                 if (!options.NoSync)
                     files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/");
             }
+            else if (!options.ReadOnly)
+            {
+                // A killed process may have left its last meta page unsynced. The next commit reuses pages of the state before it.
+                database.Sync();
+            }
             database.ReadMeta();
             return database;
         }

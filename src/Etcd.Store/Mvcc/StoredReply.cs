@@ -44,7 +44,14 @@ public abstract class StoredReply : IDisposable
         lock (_lock)
         {
             bool isDue = !_isOver && (BitOperations.IsPow2(++_secondsWaited) || _secondsWaited % MostSkipped == 0);
-            return !isDue || TryMoveToPresent() || _secondsWaited < MostSkipped;
+            try
+            {
+                return !isDue || TryMoveToPresent() || _secondsWaited < MostSkipped;
+            }
+            catch (EtcdException closed) when (closed.Error == EtcdError.Stopped)
+            {
+                return true; // A closed database does not grow. The caller is a timer, whose exception would end the process.
+            }
         }
     }
 

@@ -142,6 +142,17 @@ public class RangeReplyTests
     }
 
     /// <summary>Values of very different sizes, written in an order that is not the keys', some of them overwritten; half in pages, half pending.</summary>
+    [Fact]
+    public void CatchUp_AfterTheDatabaseWasClosed_KeepsTheResponse()
+    {
+        using var fixture = NewStore(out List<string> expected);
+        using RangeReply reply = Open(fixture, keysOnly: false);
+        fixture.Reopen();
+
+        Assert.True(reply.CatchUp());
+        Assert.Equal(expected.Count, RangeResponse.Parser.ParseFrom(WriteAll(reply)).Kvs.Count);
+    }
+
     private static StoreFixture NewStore(out List<string> expected)
     {
         var random = new Random(7);

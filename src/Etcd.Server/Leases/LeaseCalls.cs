@@ -58,7 +58,7 @@ internal sealed class LeaseCalls(
         FailPoint.Reach("beforeLookupWhenLeaseTimeToLive");
         while (true)
         {
-            if (await ConfirmLeadershipAsync(cancellationToken) && TimeToLiveHere(leaseId, withKeys) is { Answered: true } own)
+            if (await TimeToLiveHereAsync(leaseId, withKeys, cancellationToken) is { Answered: true } own)
                 return own.Status;
             PeerLease answer = await AskLeaderAsync(
                 async (url, token) => await calls.LeaseTimeToLiveAsync(url, leaseId, withKeys, token) is { Answered: true } found ? found : (PeerLease?)null,
@@ -70,8 +70,10 @@ internal sealed class LeaseCalls(
     }
 
     /// <summary>As <see cref="TimeToLiveAsync"/>, by this member's own lessor.</summary>
-    public PeerLease TimeToLiveHere(long leaseId, bool withKeys) =>
-        leases.IsPrimary ? new PeerLease(Answered: true, leases.TimeToLive(leaseId, withKeys, now())) : default;
+    public async ValueTask<PeerLease> TimeToLiveHereAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) =>
+        await ConfirmLeadershipAsync(cancellationToken) && leases.IsPrimary
+            ? new PeerLease(Answered: true, leases.TimeToLive(leaseId, withKeys, now()))
+            : default;
 
     /// <summary>Asks a quorum whether this member still leads, and waits until it has applied what is committed. A replaced leader would
     /// promise time that its successor does not know of, and one that lags would miss a lease that a follower has granted.</summary>

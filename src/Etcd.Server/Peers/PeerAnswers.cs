@@ -56,7 +56,7 @@ internal sealed class PeerAnswers(
     public async ValueTask<PeerLease> LeaseTimeToLiveHereAsync(long leaseId, bool withKeys, CancellationToken cancellationToken)
     {
         await WaitUntilAppliedAsync(cancellationToken);
-        return leases.TimeToLiveHere(leaseId, withKeys);
+        return await leases.TimeToLiveHereAsync(leaseId, withKeys, cancellationToken);
     }
 
     public async ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) =>

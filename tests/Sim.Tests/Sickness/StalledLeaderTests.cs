@@ -26,6 +26,19 @@ public sealed class StalledLeaderTests
         Assert.Equal(600, found?.GrantedSeconds);
     }
 
+    /// <summary>Its successor may have granted or renewed the lease.</summary>
+    [Fact]
+    public void TimeToLive_ForwardedToALeaderWithoutAQuorum_GetsNoVerdict()
+    {
+        var cluster = new LoadedCluster();
+        SimMember leader = cluster.Leader;
+        Array.ForEach(cluster.Followers, follower => cluster.Cut(leader, follower));
+
+        var found = cluster.Ask(leader, static member => member.PeerAnswers.LeaseTimeToLiveHereAsync(Lease, withKeys: false, default));
+
+        Assert.False(found.Answered);
+    }
+
     [Fact]
     public void Promote_LearnerThatAFollowerHasAdded_IsFound()
     {

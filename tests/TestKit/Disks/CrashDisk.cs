@@ -244,7 +244,7 @@ public sealed class CrashDisk : IFileSystem
             DiskFault fault = Begin(DiskOperationKind.Write, path, offset, bytes.Length);
             if (fault == DiskFault.Error)
                 throw InputOutputError(path);
-            long free = CapacityBytes - Used();
+            long free = CapacityBytes == long.MaxValue ? long.MaxValue : CapacityBytes - Used();
             bool isFull = fault == DiskFault.NoSpace || content.CostOf(offset, bytes.Length) > free;
             content.Write(offset, isFull ? bytes[..(int)Math.Min(bytes.Length / 2, Math.Max(0, free))] : bytes);
             if (isFull)

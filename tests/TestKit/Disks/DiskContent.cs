@@ -12,7 +12,13 @@ internal sealed class DiskContent
     // A program that never syncs must not fill the memory; which old versions survive does not matter then.
     private const int MostVersions = 8;
 
+    private const int MostOverwrites = 256;
+
+    // A block never changes, so the files before and after a power cut can share it.
     private readonly Dictionary<long, byte[]> _blocks = [];
+
+    // Writes whose versions are not in _unsynced yet. Most are synced before anybody asks for those.
+    private readonly List<(long FirstSector, long LastSector, byte[]? Block)> _overwrites = [];
     private readonly SortedDictionary<long, List<byte[]>> _unsynced = [];
     private readonly List<long> _unsyncedLengths = [];
     // Sectors whose version on the platter differs from what programs read although a (failed) sync came after the write.
@@ -56,8 +62,6 @@ internal sealed class DiskContent
     {
         if (bytes.IsEmpty)
             return;
-        for (long sector = offset / SectorBytes; sector <= (offset + bytes.Length - 1) / SectorBytes; sector++)
-            RememberVersion(sector);
         if (offset + bytes.Length > Length)
             ChangeLength(offset + bytes.Length);
         Store(offset, bytes);
@@ -81,6 +85,7 @@ internal sealed class DiskContent
 
     public void Sync()
     {
+        _overwrites.Clear();
         _unsynced.Clear();
         _unsyncedLengths.Clear();
         _durableLength = Length;
@@ -90,6 +95,7 @@ internal sealed class DiskContent
     /// <remarks>What programs read stays the new bytes, so the loss shows only after a power cut.</remarks>
     public void FailSync(Random random)
     {
+        RememberVersions();
         foreach ((long sector, List<byte[]> versions) in _unsynced)
         {
             if (random.Next(2) == 0)
@@ -101,10 +107,11 @@ internal sealed class DiskContent
     /// <summary>The file as found after a power cut now.</summary>
     public DiskContent AfterPowerCut(Random random, UnsyncedFates fates)
     {
+        RememberVersions();
         var found = new DiskContent();
         long length = PickLength(random, fates);
         foreach ((long block, byte[] bytes) in _blocks)
-            found._blocks[block] = (byte[])bytes.Clone();
+            found._blocks[block] = bytes;
         foreach ((long sector, byte[] platter) in _lost)
             found.StoreSector(sector, platter);
         foreach ((long sector, List<byte[]> versions) in _unsynced)
@@ -134,11 +141,20 @@ internal sealed class DiskContent
         Length = length;
     }
 
-    private void RememberVersion(long sector)
+    private void RememberVersions()
+    {
+        foreach ((long first, long last, byte[]? block) in _overwrites)
+        {
+            for (long sector = first; sector <= last; sector++)
+                RememberVersion(sector, block);
+        }
+        _overwrites.Clear();
+    }
+
+    private void RememberVersion(long sector, byte[]? block)
     {
         byte[] version = new byte[SectorBytes];
-        if (_blocks.TryGetValue(sector / SectorsPerBlock, out byte[]? block))
-            block.AsSpan((int)(sector % SectorsPerBlock) * SectorBytes, SectorBytes).CopyTo(version);
+        block?.AsSpan((int)(sector % SectorsPerBlock) * SectorBytes, SectorBytes).CopyTo(version);
         _lost.Remove(sector, out byte[]? platter);
         if (!_unsynced.TryGetValue(sector, out List<byte[]>? versions))
             _unsynced[sector] = versions = platter is null ? [] : [platter];
@@ -153,8 +169,6 @@ internal sealed class DiskContent
         foreach (long block in _blocks.Keys.Where(b => (b + 1) * BlockBytes > offset).ToArray())
         {
             long start = Math.Max(offset, block * BlockBytes);
-            for (long sector = start / SectorBytes; sector < (block + 1) * SectorsPerBlock; sector++)
-                RememberVersion(sector);
             Store(start, new byte[((block + 1) * BlockBytes) - start]);
             if (start == block * BlockBytes)
                 _blocks.Remove(block);
@@ -170,12 +184,15 @@ internal sealed class DiskContent
             long block = offset / BlockBytes;
             int start = (int)(offset % BlockBytes);
             int count = Math.Min(bytes.Length, BlockBytes - start);
-            if (!_blocks.TryGetValue(block, out byte[]? target))
-                _blocks[block] = target = new byte[BlockBytes];
+            byte[]? old = _blocks.GetValueOrDefault(block);
+            _overwrites.Add((offset / SectorBytes, (offset + count - 1) / SectorBytes, old));
+            byte[] target = _blocks[block] = old is null || count == BlockBytes ? new byte[BlockBytes] : [.. old];
             bytes[..count].CopyTo(target.AsSpan(start));
             bytes = bytes[count..];
             offset += count;
         }
+        if (_overwrites.Count > MostOverwrites || _lost.Count > 0)
+            RememberVersions();
     }
 
     private void StoreSector(long sector, ReadOnlySpan<byte> bytes) => Store(sector * SectorBytes, bytes);

@@ -513,6 +513,7 @@ public sealed class WriteAheadLog : IDisposable
         try
         {
             _segments.Tail.File.SetLength(_tailOffset);
+            SyncTail(); // Half a record that returned after a power cut could look like damage.
         }
         catch (IOException)
         {

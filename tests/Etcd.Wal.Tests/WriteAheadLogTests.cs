@@ -100,6 +100,21 @@ public sealed class WriteAheadLogTests
     }
 
     [Fact]
+    public void Save_DiskFullAndThenAPowerCut_LeavesALogThatOpens()
+    {
+        using (WriteAheadLog log = SmallLog.Create(_disk))
+        {
+            _disk.Fault = static op => op.Kind == DiskOperationKind.Write ? DiskFault.NoSpace : DiskFault.None;
+            Assert.Throws<WalFailedException>(() => log.Save(default, [SmallLog.Entry(1, 1, 100)]));
+        }
+        for (int seed = 0; seed < 50; seed++)
+        {
+            CrashDisk found = _disk.AfterPowerCut(seed, UnsyncedFates.Dropped | UnsyncedFates.Kept);
+            Assert.Empty(WalReader.Read(found, SmallLog.Directory, default).Entries);
+        }
+    }
+
+    [Fact]
     public void Save_Batch_OneWriteAndOneSync()
     {
         using WriteAheadLog log = SmallLog.Create(_disk);

@@ -179,7 +179,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
     {
         long began = times.Now;
         // Its ranges may take long, and this is the thread that reads the connection.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         bool succeeded = false;
         try
         {

@@ -28,7 +28,7 @@ namespace Etcd.Server.Applying;
 /// <param name="times">Measures this loop.</param>
 /// <param name="stalls">Watches how long a step takes.</param>
 /// <param name="leaseClock">The state machine's time.</param>
-internal sealed class ApplyLoop(
+internal sealed partial class ApplyLoop(
     StateMachine machine, StoreRooms rooms, ApplyInbox inbox, LoopInbox raft, AppliedPosition applied, ProposalTable clients,
     ReadBarrier barrier, SnapshotInstaller installer, EntryEffects effects, ApplyTimes times, StallWatch stalls, LeaseClock leaseClock,
     TimeProvider clock, IExecutor executor)
@@ -117,6 +117,7 @@ internal sealed class ApplyLoop(
     {
         times.EntryBegins(entry);
         AppliedEntry done = rooms.Apply(machine, entry, now, unixNanoseconds, out bool inDatabase);
+        ShowToSimulator(entry, done, inDatabase);
         times.Requests.Applied(entry.Data, done.Kind, done.Result.Error is null);
         if (done.IsConfChange)
             raft.Tell(new LoopEvent.ConfChanged(entry.Index, rooms.Cluster.Current.ConfState)); // Before the Applied of its batch.
@@ -127,6 +128,9 @@ internal sealed class ApplyLoop(
         PendingRequest? waiting = done.RequestId != 0 ? Answer(done) : null;
         Audit?.Applied(entry, done, waiting, inDatabase, unixNanoseconds);
     }
+
+    /// <summary>Only the simulator implements it, to compare the members after each entry.</summary>
+    partial void ShowToSimulator(in Entry entry, in AppliedEntry done, bool inDatabase);
 
     /// <returns>The request that will be resumed with this batch, if there is one.</returns>
     private PendingRequest? Answer(in AppliedEntry done)

@@ -76,7 +76,7 @@ internal sealed class LeaseWorker(
             Task[] round = [.. leases.Advance(leaseClock.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
             if (round.Length < RevocationsPerRound)
                 return;
-            await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, term.Cancellation));
+            await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, CancellationToken.None));
             await Task.Delay(s_pause, clock, term.Cancellation);
         }
     }

@@ -7,14 +7,12 @@ namespace Etcd.Simulation;
 /// <summary>The command line.</summary>
 internal sealed record Arguments
 {
-    private const int MostSkipped = 100;
-
     private const string Help = """
-        ./dev sim --minutes N           runs seeds for so long and reports
+        ./dev sim cluster --minutes N   runs seeds for so long and reports
         ./dev sim --seeds N             runs so many seeds
         ./dev sim --seed S              runs one seed
           --first S                     seed to begin with (default: from the clock)
-          --step N                      every Nth seed; --first 2 --step 4 runs those that damage files
+          --step N                      every Nth seed
           --everything                  only the seeds that have every feature on at once
           --pods                        StatefulSets, which are also copied, restored and recovered
           --members N  --clients N  --seconds N   size of a run
@@ -39,7 +37,7 @@ internal sealed record Arguments
 
     public ulong? Seeds { get; init; }
 
-    public int Members { get; init; } = RunPlan.DefaultMembers;
+    public int? Members { get; init; }
 
     public int Clients { get; init; } = RunPlan.DefaultClients;
 
@@ -83,8 +81,6 @@ internal sealed record Arguments
                     _ => throw new FormatException($"unknown word {words[i]}"),
                 };
             }
-            if (parsed.WantsEverything && !parsed.Candidates().Take(MostSkipped).Any(seed => parsed.PlanFor(seed).HasEverything))
-                throw new FormatException("--everything leaves no seed with this --bug or --step");
             return parsed;
         }
         catch (Exception exception) when (exception is FormatException or IndexOutOfRangeException or ArgumentException or OverflowException)

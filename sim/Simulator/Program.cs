@@ -33,7 +33,10 @@ internal static class Program
         {
             result = ClusterRun.Run(plan);
         }
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seed {seed}: trace {result.TraceHash:x16}, {result.Time.TotalSeconds:F1} s simulated, {result.Turns} turns, {result.Calls} calls, {result.Revisions} revisions, {result.Faults.Values.Sum()} faults"));
+        Console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"seed {seed}: trace {result.TraceHash:x16}, {result.Time.TotalSeconds:F1} s simulated, {result.Turns} turns, "
+            + $"{result.Calls.Values.Sum()} calls, {result.Revisions} revisions, {result.Faults.Values.Sum()} faults"));
         foreach (Finding finding in result.Findings)
             Console.WriteLine($"FOUND {finding.Check}: {finding.Words}");
         return result.Findings.Count == 0 ? 0 : Failed;

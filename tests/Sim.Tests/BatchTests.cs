@@ -1,4 +1,3 @@
-using Etcd.Simulation.Mutations;
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
 
@@ -9,7 +8,7 @@ public sealed class BatchTests
 {
     private const int AllSeeds = 200;
 
-    private static readonly int[] s_chosen = [1, 2, 3, 4, 10, 19, 26];
+    private static readonly int[] s_chosen = [1, 2, 7, 11, 40, 715, 1189];
 
     [Fact]
     public void ChosenSeeds_UseEveryFeature_AndFindNothing()
@@ -26,11 +25,7 @@ public sealed class BatchTests
     public void FurtherSeeds_FindNothing() =>
         Assert.All(Plans(Enumerable.Range(1, AllSeeds).Except(s_chosen)), static plan => AssertNothingIsFound(plan));
 
-    private static RunPlan[] Plans(IEnumerable<int> seeds) =>
-    [
-        .. seeds.Select(static seed =>
-            RunPlan.For((ulong)seed, RunPlan.DefaultMembers, RunPlan.DefaultClients, RunPlan.DefaultLoad, PlantedBug.None)),
-    ];
+    private static RunPlan[] Plans(IEnumerable<int> seeds) => [.. seeds.Select(static seed => RunPlan.For((ulong)seed))];
 
     private static RunResult AssertNothingIsFound(RunPlan plan)
     {

@@ -6,11 +6,11 @@ namespace Etcd.Simulation.Tests;
 public sealed class ReplayTests
 {
     [Theory, SystemTest]
-    [InlineData(7)]
-    [InlineData(13)] // A managed cluster, whose keys differ between the runs.
+    [InlineData(1116)] // With preemptions, users and passwords.
+    [InlineData(20)] // A managed cluster, whose keys differ between the runs.
     public void Run_SameSeedTwice_LeavesTheSameTrace(int seed)
     {
-        RunPlan plan = RunPlan.For((ulong)seed, RunPlan.DefaultMembers, RunPlan.DefaultClients, RunPlan.DefaultLoad, PlantedBug.None);
+        RunPlan plan = RunPlan.For((ulong)seed);
         RunResult first = ClusterRun.Run(plan), second = ClusterRun.Run(plan);
         Assert.Equal(first.TraceHash, second.TraceHash);
         Assert.Equal(first.Turns, second.Turns);

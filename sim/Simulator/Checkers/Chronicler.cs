@@ -8,6 +8,7 @@ using Etcd.Store.Watch;
 namespace Etcd.Simulation.Checkers;
 
 /// <summary>Watches everything at one member, over all its lives, and writes it into the <see cref="RevisionLog"/>.</summary>
+/// <remarks>It takes the place of the model in a rebuilt cluster.</remarks>
 internal sealed class Chronicler
 {
     /// <summary>After a restart so much is looked at again: what is applied anew must be what was applied before.</summary>
@@ -25,12 +26,9 @@ internal sealed class Chronicler
         member.Started += _ => Open();
     }
 
-    /// <summary>Last revision that the member showed.</summary>
-    public long Last => _last;
-
     private void Open()
     {
-        _feed = new WatchFeed(_member, Receive, static () => TimeSpan.FromMicroseconds(1));
+        _feed = new WatchFeed(_member, Receive);
         long compacted = _member.Running!.Kv.CompactedRevision;
         long start = Math.Max(Math.Max(2, _last - Repeated), compacted + 1);
         if (compacted > _last)

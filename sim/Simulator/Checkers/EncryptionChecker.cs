@@ -1,10 +1,13 @@
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.AtRest;
 using Etcd.TestKit.Keys;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Simulation.Checkers;
 
@@ -46,6 +49,7 @@ internal sealed class EncryptionChecker(World world)
         }
         foreach (SimMember member in Wanted)
             Search(member, "/data");
+        CheckKeysOfFiles();
     }
 
     private IEnumerable<SimMember> Wanted => world.Members.Where(static member => member.IsWanted);
@@ -78,8 +82,32 @@ internal sealed class EncryptionChecker(World world)
         }
     }
 
+    /// <summary>A member that says that it is done has no file with a former key.</summary>
+    private void CheckKeysOfFiles()
+    {
+        foreach (SimMember member in Wanted.Where(each => IsDone(each) && !each.WasDamaged && !each.HasDiskFailed && !_source.IsSealed))
+        {
+            string snap = member.Options.SnapDirectory;
+            Require(member.Options.DatabasePath, member.Running!.Rooms.Backend.Key);
+            foreach (string path in WalReader.Segments(member.Disk, member.Options.LogDirectory))
+                Require(path, Open(path, WalReader.ReadKeyHeader));
+            foreach (string name in member.Disk.List(snap).Where(static name => Path.GetExtension(name) == ".snap"))
+                Require(name, Open(Path.Combine(snap, name), SnapshotDirectory.ReadKeyHeader));
+
+            DataKey? Open(string path, Func<IFileSystem, string, byte[]?> read) =>
+                read(member.Disk, path) is { } header ? member.Keys.Open(header, path) : null;
+
+            void Require(string path, DataKey? key)
+            {
+                if (key?.Id != member.Keys.Current!.Id)
+                    world.Findings.Add("encryption: former key", $"{member.Name} is done, and {path} does not have its key");
+            }
+        }
+    }
+
     private void Disturb()
     {
+        CheckKeysOfFiles();
         _source.IsSealed = _chance.Chance(1000);
         if (!RestartOnePlainMember() && world.PickMember(_chance) is { Running: { } member, Process: { } process })
             process.Soon("rotate", () => _ = RotateAsync(member));

@@ -15,7 +15,7 @@ internal sealed class LeaseChecker(RevisionLog log, Findings findings)
     {
         foreach (LeaseLife lease in leases.Leases)
         {
-            LoggedRevision? end = log.Revisions.FirstOrDefault(r => r.Changes.Any(c => c.Key == lease.Key && c.Value is null));
+            LoggedRevision? end = log.At(lease.Key, log.Last) is { Change.Value: null } deletion ? log.Find(deletion.Revision) : null;
             if (end is not null)
                 CheckNotEarly(lease, end);
             else if (lease.KeyIsAttached)

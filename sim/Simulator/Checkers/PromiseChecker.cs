@@ -9,6 +9,7 @@ namespace Etcd.Simulation.Checkers;
 internal sealed class PromiseChecker(string name, Findings findings)
 {
     private (ulong Term, ulong Candidate) _vote;
+    private long _highestSaved;
 
     public long HighestShown { get; private set; }
 
@@ -21,12 +22,13 @@ internal sealed class PromiseChecker(string name, Findings findings)
     }
 
     /// <summary>A serializable read would see this revision now.</summary>
-    /// <param name="mayLackUnsaved">The member has not caught up since its start, and need not have what it served ahead of
-    /// its disk.</param>
-    public void Shown(long revision, bool mayLackUnsaved = false)
+    /// <param name="isReady">Until it has caught up, a member need not have what it has served ahead of its disk.</param>
+    public void Shown(long revision, bool isReady = true, bool mayBeUnsaved = false)
     {
-        if (revision < HighestShown && mayLackUnsaved)
+        if (revision < HighestShown && revision >= _highestSaved && !isReady)
             return;
+        if (!mayBeUnsaved)
+            _highestSaved = revision;
         if (revision < HighestShown)
             findings.Add("local read went back", $"{name} shows revision {revision}, and has shown {HighestShown}");
         HighestShown = revision;

@@ -104,7 +104,7 @@ internal sealed class RevisionChecker(RevisionLog log, Findings findings)
         foreach (string key in log.Keys.Where(static k => k.StartsWith("k/", StringComparison.Ordinal)))
         {
             (long Revision, LoggedChange Change)? expected = log.At(key, read.Revision);
-            if (expected is null && log.MissingUpTo > 1)
+            if (log.MissingUpTo > (expected?.Revision ?? 1))
                 continue;
             KeyValue? actual = found.GetValueOrDefault(key);
             string? value = expected?.Change.Value;
@@ -115,7 +115,7 @@ internal sealed class RevisionChecker(RevisionLog log, Findings findings)
 
     private void CheckPast(PastKeyRead read)
     {
-        if (read.Revision <= log.MissingUpTo || log.At(read.Key, read.Revision) is not { } expected)
+        if (log.At(read.Key, read.Revision) is not { } expected || expected.Revision < log.MissingUpTo)
             return;
         if (expected.Change.Value != read.Value)
             findings.Add("wrong past", $"{read.Reader} read {read.Key} at revision {read.Revision} as {read.Value ?? "nothing"}, it was {expected.Change.Value ?? "nothing"}");

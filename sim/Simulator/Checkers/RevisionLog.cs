@@ -25,6 +25,9 @@ internal sealed class RevisionLog(Findings findings)
 
     public IEnumerable<LoggedRevision> Revisions => _revisions.Values;
 
+    /// <summary>The revisions that compactions have named.</summary>
+    public HashSet<long> Compactions { get; } = [];
+
     public LoggedRevision? Find(long revision) => _revisions.GetValueOrDefault(revision);
 
     /// <summary>Ignores all revisions until <see cref="BeginAfter"/>.</summary>

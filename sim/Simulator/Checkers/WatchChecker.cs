@@ -15,7 +15,9 @@ internal sealed class WatchChecker(RevisionLog log, Findings findings)
         {
             if (response.Events.Count == 0)
             {
-                CheckProgress(watch, last, response.Header.Revision);
+                if (!CheckProgress(watch, last, response.Header.Revision))
+                    return;
+                last = Math.Max(last, response.Header.Revision);
                 continue;
             }
             foreach (IGrouping<long, Event> revision in response.Events.GroupBy(static e => e.Kv.ModRevision))
@@ -34,10 +36,12 @@ internal sealed class WatchChecker(RevisionLog log, Findings findings)
     }
 
     /// <summary>A response without events says that everything up to its revision was sent.</summary>
-    private void CheckProgress(WatchRecord watch, long last, long promised)
+    private bool CheckProgress(WatchRecord watch, long last, long promised)
     {
-        if (FirstBetween(watch, last, promised + 1) is { } missing)
-            findings.Add("watch: progress ahead of events", $"{watch.Watcher} was told of revision {promised} but did not have {missing.Revision} {RevisionLog.Words(missing.Changes)}");
+        if (FirstBetween(watch, last, promised + 1) is not { } missing)
+            return true;
+        findings.Add("watch: progress ahead of events", $"{watch.Watcher} was told of revision {promised} without {missing.Revision}");
+        return false;
     }
 
     private void CheckNothingBetween(WatchRecord watch, long last, long next)
@@ -52,23 +56,30 @@ internal sealed class WatchChecker(RevisionLog log, Findings findings)
         {
             if (watch.Gaps.Exists(gap => revision >= gap.First && revision <= gap.Last))
                 continue;
-            if (log.Find(revision) is { } logged && Expected(watch, logged).Any())
+            if (log.Find(revision) is { } logged && Expected(watch, AfterCompaction(logged)).Any())
                 return logged;
         }
         return null;
     }
 
+    /// <summary>A compaction keeps only the last change of each key in its own revision, as in Go.</summary>
+    private LoggedRevision AfterCompaction(LoggedRevision logged) => log.Compactions.Contains(logged.Revision)
+        ? logged with { Changes = [.. logged.Changes.Reverse().DistinctBy(static change => change.Key).Reverse()] }
+        : logged;
+
     private static IEnumerable<LoggedChange> Expected(WatchRecord watch, LoggedRevision revision) =>
-        revision.Changes.Where(change => watch.Covers(change.Key) && !(watch.WithoutDeletes && change.Value is null));
+        revision.Changes.Where(change => watch.Covers(change.Key) && !(change.Value is null ? watch.WithoutDeletes : watch.WithoutPuts));
 
     private void CheckEvents(WatchRecord watch, long revision, IReadOnlyList<Event> events)
     {
         if (log.Find(revision) is not { } logged)
             return; // Compacted before the chroniclers saw it.
-        string expected = RevisionLog.Words(Expected(watch, logged));
-        string actual = RevisionLog.Words(events.Select(RevisionLog.ToChange));
-        if (expected != actual)
+        LoggedChange[] got = [.. events.Select(RevisionLog.ToChange)];
+        if (!Expected(watch, logged).SequenceEqual(got) && !Expected(watch, AfterCompaction(logged)).SequenceEqual(got))
+        {
+            string expected = RevisionLog.Words(Expected(watch, logged)), actual = RevisionLog.Words(got);
             findings.Add("watch: torn revision", $"{watch.Watcher} got {actual} of revision {revision}, which is {expected}");
+        }
         foreach (Event e in events.Where(static e => e.PrevKv is not null))
             CheckPrevious(watch, e);
     }

@@ -15,6 +15,8 @@ internal sealed class WatchRecord(string watcher, string key, string? rangeEnd, 
 
     public bool WithoutDeletes => withoutDeletes;
 
+    public bool WithoutPuts { get; init; }
+
     public bool WithPrevious => withPrevious;
 
     /// <summary>First revision that it must get; 0 until the first stream told it.</summary>
@@ -30,9 +32,7 @@ internal sealed class WatchRecord(string watcher, string key, string? rangeEnd, 
 
     public void Add(WatchResponse response) => _responses.Add(response);
 
-    /// <summary>Another watch of the same keys, from a revision on.</summary>
-    public WatchRecord StartOver(long from) => new(watcher, key, rangeEnd, withoutDeletes, withPrevious) { From = from, Resume = from };
-
-    public bool Covers(string candidate) =>
-        rangeEnd is null ? candidate == key : string.CompareOrdinal(candidate, key) >= 0 && string.CompareOrdinal(candidate, rangeEnd) < 0;
+    public bool Covers(string candidate) => rangeEnd is null
+        ? candidate == key
+        : string.CompareOrdinal(candidate, key) >= 0 && (rangeEnd == "\0" || string.CompareOrdinal(candidate, rangeEnd) < 0);
 }

@@ -31,16 +31,23 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
         EtcdError.DeadlineExceeded,
         EtcdError.TooManyRequests, EtcdError.RequestTooLarge, EtcdError.NoSpace, EtcdError.NotLeader, EtcdError.Compacted, EtcdError.FutureRevision,
         EtcdError.LeaseNotFound, EtcdError.MemberNotFound, EtcdError.MemberNotLearner, EtcdError.LearnerNotReady,
-        EtcdError.NotSupportedForLearner,
+        EtcdError.NotSupportedForLearner, EtcdError.NotReady, EtcdError.NotCapable, EtcdError.DiskFull, EtcdError.MemoryFull,
     ];
 
     /// <summary>Messages in 10 000 that get lost together with their connection.</summary>
     public int LossPerTenThousand { get; set; } = 5;
 
+    public static CallFate FateOf(EtcdError? error) =>
+        error is null ? CallFate.Answered : s_withoutEffect.Contains(error) ? CallFate.Refused : CallFate.Unknown;
+
     public TimeSpan Latency() => chance.Between(s_fastest, s_slowest);
 
     /// <summary>Runs <paramref name="call"/> in the member's process; gives up after <paramref name="patience"/>.</summary>
-    public Task<CallAnswer<T>> CallAsync<T>(SimProcess client, SimMember target, Func<Member, Task<T>> call, TimeSpan patience)
+    public Task<CallAnswer<T>> CallAsync<T>(SimProcess client, SimMember target, Func<Member, Task<T>> call, TimeSpan patience) =>
+        CarryAsync<T>(client, target, async member => new(CallFate.Answered, await call(member)), patience);
+
+    /// <summary>As <see cref="CallAsync"/>, for a call that returns its errors.</summary>
+    public Task<CallAnswer<T>> CarryAsync<T>(SimProcess client, SimMember target, Func<Member, Task<CallAnswer<T>>> call, TimeSpan patience)
     {
         var answer = new TaskCompletionSource<CallAnswer<T>>();
         client.After(patience, "client gives up", () => answer.TrySetResult(new(CallFate.Unknown, default)));
@@ -54,22 +61,24 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
         return answer.Task;
     }
 
-    private async Task ServeAsync<T>(SimProcess client, SimMember target, Func<Member, Task<T>> call, TaskCompletionSource<CallAnswer<T>> answer)
+    private async Task ServeAsync<T>(
+        SimProcess client, SimMember target, Func<Member, Task<CallAnswer<T>>> call, TaskCompletionSource<CallAnswer<T>> answer)
     {
+        SimProcess server = target.Process!;
         CallAnswer<T> outcome;
         try
         {
-            outcome = target.Running is { } member ? new(CallFate.Answered, await call(member)) : new(CallFate.Unknown, default);
+            outcome = target.Running is { } member ? await call(member) : new(CallFate.Unknown, default);
         }
         catch (EtcdException refusal)
         {
-            outcome = new(s_withoutEffect.Contains(refusal.Error) ? CallFate.Refused : CallFate.Unknown, default, refusal.Error);
+            outcome = new(FateOf(refusal.Error), default, refusal.Error);
         }
         catch (OperationCanceledException)
         {
             outcome = new(CallFate.Refused, default, EtcdError.DeadlineExceeded); // As the API answers it.
         }
-        catch (Exception exception) when (exception is ObjectDisposedException or IOException)
+        catch (Exception exception) when (exception is ObjectDisposedException or IOException || server.IsDead)
         {
             outcome = new(CallFate.Unknown, default);
         }
@@ -78,7 +87,7 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
             findings.Add("call failed", $"{target.Name}: {exception}");
             outcome = new(CallFate.Unknown, default);
         }
-        if (!chance.Chance(LossPerTenThousand))
+        if (!server.IsDead && !chance.Chance(LossPerTenThousand))
             client.After(Latency(), "answer", () => answer.TrySetResult(outcome));
     }
 }

@@ -1,12 +1,8 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
-using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Apply;
 using Etcd.TestKit.Histories;
-using Google.Protobuf;
-using Member = Etcd.Server.Member;
 
 namespace Etcd.Simulation.Clients;
 
@@ -15,9 +11,6 @@ namespace Etcd.Simulation.Clients;
 /// it takes both for a promise that the write did not happen.</remarks>
 internal sealed class HastyWriter(int number, World world)
 {
-    /// <summary>A server's clock may be ahead of the client's by that much when the deadline comes.</summary>
-    private static readonly TimeSpan s_ahead = TimeSpan.FromMilliseconds(20);
-
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan s_usual = TimeSpan.FromMilliseconds(600);
 
@@ -25,9 +18,9 @@ internal sealed class HastyWriter(int number, World world)
     private static readonly TimeSpan s_patient = TimeSpan.FromSeconds(15);
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, $"hasty writer {number}");
-    private readonly SimProcess _process = world.NewClientProcess($"hasty{number}");
+    private readonly ApiClient _client = new(world, $"hasty{number}");
 
-    public void Start() => _process.Soon("hasty writer", () => _ = RunAsync());
+    public void Start() => _client.Start(RunAsync);
 
     private async Task RunAsync()
     {
@@ -36,7 +29,7 @@ internal sealed class HastyWriter(int number, World world)
             var write = new HastyWrite($"w/{number}", sequence, world.Scheduler.Now);
             world.HastyWrites.Add(write);
             await WriteAsync(write, world.Scheduler.Now + (_chance.Chance(500) ? s_patient : _chance.Between(s_shortest, s_usual)));
-            await world.PauseAsync(_process, _chance.Between(s_shortest, s_usual));
+            await _client.PauseAsync(_chance.Between(s_shortest, s_usual));
         }
     }
 
@@ -45,12 +38,9 @@ internal sealed class HastyWriter(int number, World world)
         var put = new PutRequest { Key = KvCodec.Bytes(write.Key), Value = KvCodec.Bytes(write.Value) };
         while (deadline - world.Scheduler.Now is var left && left > TimeSpan.Zero)
         {
-            SimMember target = world.PickMember(_chance);
-            TimeSpan early = _chance.Between(TimeSpan.Zero, s_ahead);
-            CallAnswer<ApplyResult> answer = await world.ClientNetwork.CallAsync(_process, target, member => PutAsync(member, target, put, left - early), left);
-            world.Note(_process, $"put {write.Value} at {target.Name} → {answer.Fate} {answer.Value.Revision} {answer.Error?.Message}");
+            CallAnswer<PutResponse> answer = await _client.CallAsync<PutResponse>("KV/Put", put, patience: left);
             if (answer.Fate == CallFate.Answered)
-                write.Acknowledge(answer.Value.Revision, world.Scheduler.Now);
+                write.Acknowledge(answer.Value!.Header.Revision, world.Scheduler.Now);
             else if (answer.Fate == CallFate.Refused || answer.Error is not null)
                 write.Refuse(answer.Fate == CallFate.Refused, world.Scheduler.Now);
             else
@@ -58,14 +48,7 @@ internal sealed class HastyWriter(int number, World world)
             bool isConnectionRefused = answer is { Fate: CallFate.Refused, Error: null };
             if (!isConnectionRefused && answer.Error != EtcdError.DeadlineExceeded)
                 return;
-            await world.PauseAsync(_process, s_shortest);
+            await _client.PauseAsync(_chance.Milliseconds(5, 300));
         }
-    }
-
-    private async Task<ApplyResult> PutAsync(Member member, SimMember target, PutRequest put, TimeSpan timeout)
-    {
-        using var deadline = new CancellationTokenSource(timeout > TimeSpan.Zero ? timeout : TimeSpan.FromTicks(1), target.Clock!);
-        ApplyResult result = await member.ProposeAsync(RequestKind.Put, put.ToByteArray(), world.Caller, deadline.Token);
-        return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
     }
 }

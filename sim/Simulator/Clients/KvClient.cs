@@ -1,12 +1,8 @@
-using Etcd.Protocol.Errors;
-using Etcd.Protocol.Kv;
-using Etcd.Server;
+using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Apply;
-using Etcd.Store.Backend;
-using Etcd.Store.Mvcc;
+using Google.Protobuf;
 
 namespace Etcd.Simulation.Clients;
 
@@ -16,11 +12,10 @@ internal sealed class KvClient(int number, World world)
     /// <summary>Few, so that clients meet; in two groups that transactions never join.</summary>
     private static readonly string[] s_keys = ["k/a0", "k/a1", "k/a2", "k/b0", "k/b1", "k/c0"];
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(1);
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, $"client {number}");
-    private readonly SimProcess _process = world.NewClientProcess($"client{number}");
+    private readonly ApiClient _client = new(world, $"client{number}");
     private readonly List<long> _seenRevisions = [1];
     private readonly Dictionary<string, (string? Value, long Version)> _lastSeen = [];
     private TimeSpan _longestPause;
@@ -29,7 +24,7 @@ internal sealed class KvClient(int number, World world)
     public void Start()
     {
         _longestPause = TimeSpan.FromMilliseconds(_chance.Between(5, 300));
-        _process.Soon("client", () => _ = RunAsync());
+        _client.Start(RunAsync);
     }
 
     private async Task RunAsync()
@@ -64,7 +59,7 @@ internal sealed class KvClient(int number, World world)
                     await WriteAndReadPastAsync(target);
                     break;
             }
-            await world.PauseAsync(_process, _chance.Between(s_shortestPause, _longestPause));
+            await _client.PauseAsync(_chance.Between(s_shortestPause, _longestPause));
         }
     }
 
@@ -94,8 +89,7 @@ internal sealed class KvClient(int number, World world)
     private async Task CallAsync(SimMember target, KvRequest request)
     {
         KvCall call = world.History.Begin(number, request, world.Scheduler.Now);
-        CallAnswer<KvResponse> answer = await world.ClientNetwork.CallAsync(_process, target, member => RunAsync(member, request), s_patience);
-        world.Note(_process, $"{request} → {answer.Fate} {answer.Value} {answer.Error?.Message}");
+        CallAnswer<KvResponse> answer = await SendAsync(target, KvCodec.ToTxn(request));
         if (answer is { Fate: CallFate.Answered, Value: { } response })
         {
             world.Audit?.Acknowledged(target, request, response);
@@ -119,76 +113,37 @@ internal sealed class KvClient(int number, World world)
         }
     }
 
-    private async Task<KvResponse> RunAsync(Member member, KvRequest request)
+    /// <summary>One operation without conditions goes as the plain request.</summary>
+    private Task<CallAnswer<KvResponse>> SendAsync(SimMember target, TxnRequest txn)
     {
-        if (request.IsReadOnly)
-            return await ReadAsync(member, request);
-        (RequestKind kind, byte[] bytes) = KvCodec.Encode(request);
-        ApplyResult result = await ProposeAsync(member, kind, bytes);
-        return KvCodec.Decode(kind, result.Revision, result.TakeBody().Span);
-    }
-
-    private static async Task<KvResponse> ReadAsync(Member member, KvRequest request)
-    {
-        RejectAtLearner(member);
-        await member.ReadBarrierAsync(CancellationToken.None);
-        if (request is { Then: [{ } only] })
+        return (txn is { Compare: [], Success: [var only] } ? only : null) switch
         {
-            (IReadOnlyList<KeyValue> found, long revision) = Range(member, KvCodec.EncodeRange(only.Key, null, 0, serializable: false));
-            return new KvResponse(true, [found is [{ } pair] ? new KvReply(pair.Value.ToStringUtf8(), pair.Version, pair.ModRevision, 0) : default], revision);
+            { RequestPut: { } put } => CallAsync<PutResponse>("KV/Put", put, static got => Of(got.Header, new())),
+            { RequestRange: { } get } =>
+                CallAsync<RangeResponse>("KV/Range", get, static got => Of(got.Header, new() { ResponseRange = got })),
+            { RequestDeleteRange: { } delete } =>
+                CallAsync<DeleteRangeResponse>("KV/DeleteRange", delete, static got => Of(got.Header, new() { ResponseDeleteRange = got })),
+            _ => CallAsync<TxnResponse>("KV/Txn", txn, KvCodec.Decode),
+        };
+
+        static KvResponse Of(ResponseHeader header, ResponseOp response) => new(true, [KvCodec.Reply(response)], header.Revision);
+
+        async Task<CallAnswer<KvResponse>> CallAsync<T>(string method, IMessage request, Func<T, KvResponse> decode)
+            where T : class, IMessage, new()
+        {
+            CallAnswer<T> answer = await _client.CallAsync<T>(method, request, target);
+            return new(answer.Fate, answer.Value is null ? null : decode(answer.Value), answer.Error);
         }
-        ApplyResult result = member.Kv.ReadOnlyTxn(KvCodec.EncodeTxn(request));
-        if (result.Error is { } refusal)
-            throw new EtcdException(refusal);
-        return KvCodec.Decode(RequestKind.Txn, result.Revision, result.TakeBody().Span);
-    }
-
-    private static (IReadOnlyList<KeyValue> Found, long Revision) Range(Member member, byte[] request)
-    {
-        if (member.Kv.Range(request, out RangeReply? reply) is { } refusal)
-            throw new EtcdException(refusal);
-        using (reply)
-            return (KvCodec.ReadRange(reply!), reply!.Revision);
-    }
-
-    /// <summary>As the API does it: a full disk refuses the write before it is proposed.</summary>
-    private async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, byte[] bytes)
-    {
-        RejectAtLearner(member);
-        if (member.Alarms.HasNoSpace || member.Backend.Health == BackendHealth.OutOfSpace)
-            throw new EtcdException(EtcdError.NoSpace);
-        ApplyResult result = await member.ProposeAsync(kind, bytes, world.Caller, CancellationToken.None);
-        return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
-    }
-
-    /// <summary>As the API does it.</summary>
-    private static void RejectAtLearner(Member member)
-    {
-        if (member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
-            throw new EtcdException(EtcdError.NotSupportedForLearner);
     }
 
     private async Task ReadPastAsync(SimMember target, bool serializable, long revision)
     {
-        byte[] request = KvCodec.EncodeRange("k/", "k0", revision, serializable);
-        CallAnswer<PastRead> answer = await world.ClientNetwork.CallAsync(
-            _process,
-            target,
-            async member =>
-            {
-                if (!serializable)
-                    await member.ReadBarrierAsync(CancellationToken.None);
-                else if (member.Readiness < Readiness.Readable)
-                    throw new EtcdException(EtcdError.NotReady);
-                (IReadOnlyList<KeyValue> found, long header) = Range(member, request);
-                return new PastRead(revision == 0 ? header : revision, header, found);
-            },
-            s_patience);
-        if (answer is { Fate: CallFate.Answered, Value: { } read })
-        {
-            world.History.Add(read with { Reader = $"client {number} at {target.Name}" });
-            _seenRevisions.Add(read.HeaderRevision);
-        }
+        RangeRequest request = RangeRequest.Parser.ParseFrom(KvCodec.EncodeRange("k/", "k0", revision, serializable));
+        if ((await _client.CallAsync<RangeResponse>("KV/Range", request, target)).Value is not { Header.Revision: var current } read)
+            return;
+        world.History.Add(
+            new PastRead(revision == 0 ? current : revision, current, read.Kvs) { Reader = $"client {number} at {target.Name}" });
+        _seenRevisions.Add(current);
     }
 
     /// <summary>A transaction that writes a key and also reads an old revision.</summary>
@@ -197,17 +152,8 @@ internal sealed class KvClient(int number, World world)
         long revision = _chance.Pick(_seenRevisions);
         string read = Key();
         KvRequest request = KvRequest.Of(new KvStep(KvAction.Put, "k/c0", NewValue()), new KvStep(KvAction.Get, read));
-        byte[] bytes = KvCodec.EncodeTxn(request, revision);
         KvCall call = world.History.Begin(number, KvRequest.Of(request.Then[0]), world.Scheduler.Now);
-        CallAnswer<KvResponse> answer = await world.ClientNetwork.CallAsync(
-            _process,
-            target,
-            async member =>
-            {
-                ApplyResult result = await ProposeAsync(member, RequestKind.Txn, bytes);
-                return KvCodec.Decode(RequestKind.Txn, result.Revision, result.TakeBody().Span);
-            },
-            s_patience);
+        CallAnswer<KvResponse> answer = await SendAsync(target, KvCodec.ToTxn(request, revision));
         if (answer.Fate == CallFate.Refused)
             call.Refuse();
         if (answer is not { Fate: CallFate.Answered, Value: { } response })

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
-using Etcd.Store.Apply;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
@@ -10,30 +9,14 @@ namespace Etcd.Simulation.Clients;
 /// <summary>Between the simulator's requests and etcd's messages.</summary>
 internal static class KvCodec
 {
-    public static (RequestKind Kind, byte[] Bytes) Encode(KvRequest request)
-    {
-        if (request is { Compares.Count: 0, Then.Count: 1 })
-        {
-            KvStep step = request.Then[0];
-            switch (step.Action)
-            {
-                case KvAction.Put:
-                    return (RequestKind.Put, Put(step).ToByteArray());
-                case KvAction.Delete:
-                    return (RequestKind.DeleteRange, Delete(step).ToByteArray());
-            }
-        }
-        return (RequestKind.Txn, EncodeTxn(request));
-    }
-
-    public static byte[] EncodeTxn(KvRequest request, long readAt = 0)
+    public static TxnRequest ToTxn(KvRequest request, long readAt = 0)
     {
         var txn = new TxnRequest();
         foreach (KvCompare compare in request.Compares)
             AddCompare(txn, compare);
         txn.Success.AddRange(request.Then.Select(step => Operation(step, readAt)));
         txn.Failure.AddRange(request.Else.Select(step => Operation(step, readAt)));
-        return txn.ToByteArray();
+        return txn;
     }
 
     public static byte[] EncodeRange(string key, string? rangeEnd, long revision, bool serializable)
@@ -44,19 +27,7 @@ internal static class KvCodec
         return range.ToByteArray();
     }
 
-    public static KvResponse Decode(RequestKind kind, long revision, ReadOnlySpan<byte> body)
-    {
-        switch (kind)
-        {
-            case RequestKind.Put:
-                return new KvResponse(true, [default], revision);
-            case RequestKind.DeleteRange:
-                return new KvResponse(true, [new KvReply(null, 0, 0, DeleteRangeResponse.Parser.ParseFrom(body).Deleted)], revision);
-            default:
-                TxnResponse txn = TxnResponse.Parser.ParseFrom(body);
-                return new KvResponse(txn.Succeeded, [.. txn.Responses.Select(Reply)], revision);
-        }
-    }
+    public static KvResponse Decode(TxnResponse txn) => new(txn.Succeeded, [.. txn.Responses.Select(Reply)], txn.Header.Revision);
 
     public static IReadOnlyList<KeyValue> ReadRange(RangeReply reply)
     {
@@ -92,7 +63,7 @@ internal static class KvCodec
             txn.Compare.Add(new Compare { Key = Bytes(compare.Key), Target = Compare.Types.CompareTarget.Version, Result = Compare.Types.CompareResult.Equal, Version = version });
     }
 
-    private static KvReply Reply(ResponseOp operation) => operation.ResponseCase switch
+    public static KvReply Reply(ResponseOp operation) => operation.ResponseCase switch
     {
         ResponseOp.ResponseOneofCase.ResponseRange when operation.ResponseRange.Kvs is [{ } found] =>
             new KvReply(found.Value.ToStringUtf8(), found.Version, found.ModRevision, 0),

@@ -1,8 +1,10 @@
-using Etcd.Server;
+using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Membership;
+using Google.Protobuf;
+using Member = Etcd.Server.Member;
 
 namespace Etcd.Simulation.Clients;
 
@@ -10,13 +12,12 @@ namespace Etcd.Simulation.Clients;
 /// <remarks>One at a time. An answer may get lost, so what happened is read from the cluster and not from answers.</remarks>
 internal sealed class MemberReplacer(World world)
 {
-    private const int Attempts = 12;
+    private const int Attempts = 12, MostMembers = 5, FirstSpareMachine = 200;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "replacer");
-    private readonly SimProcess _process = world.NewClientProcess("replacer");
+    private readonly ApiClient _client = new(world, "replacer");
 
     public bool IsBusy { get; private set; }
 
@@ -25,19 +26,33 @@ internal sealed class MemberReplacer(World world)
 
     public void Replace(SimMember old)
     {
-        // A member that has lost its disk never returns, so no other may leave before it.
-        if (IsBusy || world.Members.Count < 3 || world.Members.Exists(member => (member.HasWrongData || member.HasDamage) && member != old))
+        if (!MayChange(leaving: old) || world.Members.Count < 3)
             return;
-        IsBusy = true;
-        _process.Soon("replace", () => _ = ReplaceAsync(old));
+        Begin(async () =>
+        {
+            if (await RemoveAsync(old))
+                await AddVoterAsync();
+        });
+    }
+
+    /// <summary>Removes that member, or adds one.</summary>
+    public void Resize(SimMember candidate)
+    {
+        if (!MayChange())
+            return;
+        bool shrinks = world.Members.Count >= MostMembers || (world.States.Cluster.Voters.Count() > 1 && _chance.Chance(5000));
+        Begin(() => shrinks ? RemoveAsync(candidate) : AddVoterAsync());
+    }
+
+    /// <summary>Adds more learners than some members allow, gives one another URL, and removes them all.</summary>
+    public void TrySpareLearners()
+    {
+        if (MayChange())
+            Begin(TrySpareLearnersAsync);
     }
 
     /// <summary>Adds learners and has them promoted, one after the other, until the cluster has the members of the plan.</summary>
-    public void Grow()
-    {
-        IsBusy = true;
-        _process.Soon("grow", () => _ = GrowAsync());
-    }
+    public void Grow() => Begin(GrowAsync);
 
     /// <summary>Starts a machine for every member of the cluster that has none: an addition whose answer never came.</summary>
     public void BootMissing()
@@ -69,19 +84,58 @@ internal sealed class MemberReplacer(World world)
         }
     }
 
-    private async Task ReplaceAsync(SimMember old)
+    /// <summary>A member that has lost its disk never returns, so no other may leave before it. One that has not started yet has the
+    /// present members in its flags.</summary>
+    private bool MayChange(SimMember? leaving = null) =>
+        !IsBusy && world.Members.TrueForAll(each => each == leaving || each is { HasWrongData: false, HasDamage: false, MemberId: not 0 });
+
+    private void Begin(Func<Task> changeAsync)
     {
-        if (old.MemberId is not 0 and var id && await TryAsync(Remove(old, id), view => view.All(member => member.Id != id)))
+        IsBusy = true;
+        _client.Start(async () =>
         {
-            old.IsWanted = false;
-            world.Members.Remove(old);
-            string url = world.UrlOf(world.NextMachine);
-            bool asLearner = _chance.Chance(5000) || world.Plan.PromotesLearners;
-            if (await AddAsync(url, asLearner) && asLearner)
-                await PromoteAsync(url);
-        }
-        IsBusy = false;
+            await changeAsync();
+            IsBusy = false;
+        });
     }
+
+    private async Task<bool> RemoveAsync(SimMember old)
+    {
+        ulong id = old.MemberId;
+        old.IsBeingRemoved |= id != 0;
+        if (id == 0 || !await TryAsync(new MemberRemoveRequest { ID = id }, _ => world.States.Cluster.IsRemoved(id)))
+            return false;
+        old.IsWanted = false;
+        world.Members.Remove(old);
+        return true;
+    }
+
+    /// <summary>A second voter that is added at once stops the cluster until it runs, so it begins as a learner.</summary>
+    private async Task AddVoterAsync()
+    {
+        string url = world.UrlOf(world.NextMachine);
+        bool asLearner = _chance.Chance(5000) || world.Plan.PromotesLearners || world.States.Cluster.Voters.Count() < 2;
+        if (await AddAsync(url, asLearner) && asLearner)
+            await PromoteAsync(url);
+    }
+
+    private async Task TrySpareLearnersAsync()
+    {
+        string[] urls = [.. Enumerable.Range(FirstSpareMachine, 3).Select(world.UrlOf)];
+        for (int left = 4; left > 0 && !world.LoadIsOver; left--)
+            await SendAsync(new MemberAddRequest { PeerURLs = { _chance.Pick(urls) }, IsLearner = true });
+        while (world.States.Cluster.Members.FirstOrDefault(member => urls.Contains(member.PeerUrls[0])) is { } spare)
+        {
+            await SendAsync(_chance.OneOf<IMessage>(
+                new MemberUpdateRequest { ID = spare.Id, PeerURLs = { _chance.Pick(urls) } },
+                new MemberPromoteRequest { ID = spare.Id },
+                new MemberRemoveRequest { ID = spare.Id }));
+            await _client.PauseAsync(_chance.Milliseconds(2, 500));
+        }
+    }
+
+    private async Task SendAsync(IMessage request) =>
+        await _client.CallAsync<Google.Protobuf.WellKnownTypes.Empty>($"Cluster/{request.Descriptor.Name[..^"Request".Length]}", request);
 
     private async Task GrowAsync()
     {
@@ -89,28 +143,24 @@ internal sealed class MemberReplacer(World world)
         {
             string url = world.UrlOf(world.NextMachine);
             do
-                await world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 3));
+                await _client.PauseAsync(_chance.Between(s_pause / 10, s_pause * 3));
             while (!world.LoadIsOver && !await AddAsync(url, asLearner: true));
             while (!world.LoadIsOver && !IsVoter(url))
             {
-                await world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 2));
-                // The worst moment: the learner applies its promotion before the leader does.
-                if (!world.LoadIsOver && _chance.Chance(5000))
-                    world.Leader?.StallApply(_chance.Between(s_pause / 10, s_pause * 2));
+                await _client.PauseAsync(_chance.Between(s_pause / 10, s_pause * 2));
                 await PromoteAsync(url);
             }
             if (IsVoter(url))
                 world.Reached.Add($"{(world.Former is null ? "grown" : "regrown")} to {world.Members.Count} voters");
         }
-        IsBusy = false;
     }
 
     private async Task<bool> AddAsync(string url, bool asLearner)
     {
         if (world.Managed is { } managed)
-            return await managed.JoinAsync(_process);
-        var add = new MembershipRequest(asLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, [url]);
-        if (!await TryAsync(() => add, view => Lists(view, url)) || FindMemberThatKnows(url) is not { } knowing)
+            return await managed.JoinAsync(_client.Process);
+        var add = new MemberAddRequest { PeerURLs = { url }, IsLearner = asLearner };
+        if (!await TryAsync(add, view => Lists(view, url)) || FindMemberThatKnows(url) is not { } knowing)
             return false;
         if (world.Network.At(url) is null) // The end of the load may have started it already.
             Join(knowing);
@@ -119,24 +169,18 @@ internal sealed class MemberReplacer(World world)
 
     private bool IsVoter(string url) => world.Leader?.Running?.Cluster.Current.Voters.Any(voter => voter.PeerUrls.Contains(url)) == true;
 
-    private static Func<MembershipRequest> Remove(SimMember old, ulong id) => () =>
-    {
-        old.IsBeingRemoved = true;
-        return new MembershipRequest(MembershipAction.Remove, id, []);
-    };
-
     private async Task PromoteAsync(string url)
     {
         if (world.Plan.PromotesLearners)
         {
             while (!world.LoadIsOver && !IsVoter(url))
-                await world.PauseAsync(_process, s_pause);
+                await _client.PauseAsync(s_pause);
             return;
         }
         if (world.Leader?.Running?.Cluster.Current.Members.FirstOrDefault(member => member.PeerUrls.Contains(url)) is { Id: var id })
         {
             await TryAsync(
-                () => new MembershipRequest(MembershipAction.Promote, id, []),
+                new MemberPromoteRequest { ID = id },
                 view => view.Any(member => member.Id == id && !member.IsLearner));
         }
     }
@@ -158,23 +202,14 @@ internal sealed class MemberReplacer(World world)
     private static string NameOf(string url) => $"m{new Uri(url).Host.Split('.')[^1]}";
 
     /// <summary>Asks until the leader's view of the cluster is as wanted, or it takes too long.</summary>
-    private async Task<bool> TryAsync(Func<MembershipRequest> request, Func<IReadOnlyList<StoredMember>, bool> isDone)
+    private async Task<bool> TryAsync(IMessage request, Func<IReadOnlyList<StoredMember>, bool> isDone)
     {
         for (int attempt = 0; attempt < Attempts && !world.LoadIsOver; attempt++)
         {
             if (world.Leader is { Running: { } leader } && isDone(leader.Cluster.Current.Members))
                 return true;
-            CallAnswer<bool> answer = await world.ClientNetwork.CallAsync(
-                _process,
-                world.PickMember(_chance),
-                async member =>
-                {
-                    await member.ChangeMembershipAsync(request(), CancellationToken.None);
-                    return true;
-                },
-                s_patience);
-            world.Note(_process, $"{request()} → {answer.Fate} {answer.Error?.Message}");
-            await world.PauseAsync(_process, s_pause);
+            await SendAsync(request);
+            await _client.PauseAsync(_chance.Milliseconds(60, 1900));
         }
         return world.Leader is { Running: { } last } && isDone(last.Cluster.Current.Members);
     }

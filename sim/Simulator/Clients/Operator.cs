@@ -1,49 +1,27 @@
-using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Apply;
 using Etcd.Store.Mvcc;
-using Google.Protobuf;
-using Member = Etcd.Server.Member;
 
 namespace Etcd.Simulation.Clients;
 
-/// <summary>Compacts, defragments, compares hashes.</summary>
+/// <summary>Compacts, defragments, compares hashes, saves snapshots and raises alarms.</summary>
 internal sealed class Operator(World world)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(4);
+    private readonly ApiClient _client = new(world, "operator") { Slowness = 2000 };
 
-    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "operator");
-    private readonly SimProcess _process = world.NewClientProcess("operator");
+    private SimRandom Chance => _client.Chance;
 
-    public void Start()
+    public void Start() => _client.Start(async () =>
     {
-        var pace = TimeSpan.FromMilliseconds(_chance.Between(300, 4000));
-        _process.Soon("operator", () => _ = RunAsync(pace));
-    }
-
-    private async Task RunAsync(TimeSpan pace)
-    {
+        int longestPause = Chance.Magnitude(800, 6000);
         while (!world.LoadIsOver)
         {
-            await world.PauseAsync(_process, _chance.Between(pace / 4, pace * 2));
-            SimMember target = world.PickMember(_chance);
-            switch (_chance.Below(10))
-            {
-                case < 5:
-                    await CompactAsync(target);
-                    break;
-                case < 7:
-                    await CallAsync(target, Defragment);
-                    break;
-                default:
-                    await HashAsync(0, isSettled: false);
-                    break;
-            }
+            _client.Start(ActAsync);
+            await _client.PauseAsync(Chance.Milliseconds(10, longestPause));
         }
-    }
+    });
 
     /// <summary>Asks every member for its hash, of one revision.</summary>
     /// <param name="revision">0 for the current one of the first.</param>
@@ -52,35 +30,45 @@ internal sealed class Operator(World world)
     {
         foreach (SimMember target in world.Members.ToArray())
         {
-            CallAnswer<KeyValueHash> answer = await CallAsync(target, member =>
-                member.Kv.HashKv(revision, out KeyValueHash hash) is { } refusal ? throw new EtcdException(refusal) : Task.FromResult(hash));
-            if (answer.Fate != CallFate.Answered)
+            var request = new HashKVRequest { Revision = revision };
+            if ((await _client.CallAsync<HashKVResponse>("Maintenance/HashKV", request, target)).Value is not { } hash)
                 continue;
             if (isSettled && target.Running is { } settled)
                 world.Hashes.AddSettled(target.Name, settled.Kv.CompactedRevision);
-            world.Hashes.Add(target.Name, answer.Value);
-            revision = answer.Value.Revision;
+            revision = hash.HashRevision;
+            world.Hashes.Add(
+                target.Name, new KeyValueHash { Hash = hash.Hash, Revision = revision, CompactRevision = hash.CompactRevision });
         }
     }
 
-    private async Task CompactAsync(SimMember target)
+    private Task ActAsync() => Chance.Below(24) switch
     {
-        long revision = Math.Max(1, world.Log.Last - _chance.Below(_chance.Chance(4000) ? 4 : 60));
-        world.HighestCompaction = Math.Max(world.HighestCompaction, revision);
-        byte[] request = new CompactionRequest { Revision = revision, Physical = _chance.Chance(3000) }.ToByteArray();
-        await CallAsync(target, async member =>
+        < 10 => _client.CallAsync<CompactionResponse>("KV/Compact", new CompactionRequest
         {
-            ApplyResult result = await member.ProposeAsync(RequestKind.Compaction, request, world.Caller, CancellationToken.None);
-            return result.Error is { } refusal ? throw new EtcdException(refusal) : result.Revision;
-        });
-    }
+            Revision = Math.Max(1, world.Log.Last + 2 - Chance.Magnitude(1, 127)),
+            Physical = Chance.Chance(6000),
+        }),
+        < 14 => _client.CallAsync<DefragmentResponse>("Maintenance/Defragment", new DefragmentRequest()),
+        14 => _client.CallAsync<StatusResponse>("Maintenance/Status", new StatusRequest()),
+        15 => _client.CallAsync<HashResponse>("Maintenance/Hash", new HashRequest()),
+        16 => _client.CallAsync<SnapshotResponse>("Maintenance/Snapshot", new SnapshotRequest()),
+        17 => _client.CallAsync<MemberListResponse>("Cluster/MemberList", new MemberListRequest { Linearizable = Chance.Chance(5000) }),
+        18 => RaiseAlarmAsync(),
+        _ => HashAsync(0, isSettled: false),
+    };
 
-    private static async Task<bool> Defragment(Member member)
+    private async Task RaiseAlarmAsync()
     {
-        await member.DefragmentAsync(CancellationToken.None);
-        return true;
+        var raise = new AlarmRequest
+        {
+            Action = AlarmRequest.Types.AlarmAction.Activate,
+            Alarm = AlarmType.Nospace,
+            MemberID = world.PickMember(Chance).MemberId,
+        };
+        var clear = new AlarmRequest(raise) { Action = AlarmRequest.Types.AlarmAction.Deactivate };
+        await _client.CallAsync<AlarmResponse>("Maintenance/Alarm", raise);
+        do
+            await _client.PauseAsync(Chance.Milliseconds(10, 600));
+        while ((await _client.CallAsync<AlarmResponse>("Maintenance/Alarm", clear)).Value is null);
     }
-
-    private Task<CallAnswer<T>> CallAsync<T>(SimMember target, Func<Member, Task<T>> call) =>
-        world.ClientNetwork.CallAsync(_process, target, call, s_patience);
 }

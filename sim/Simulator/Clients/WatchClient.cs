@@ -1,157 +1,188 @@
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Checkers;
-using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Watch;
+using static Etcd.Protocol.Rpc.WatchCreateRequest.Types;
 
 namespace Etcd.Simulation.Clients;
 
-/// <summary>A client with one watch that it resumes where it stopped, at another member, whenever its stream breaks.</summary>
+/// <summary>Begins and cancels random watches on one stream. When the stream breaks, it resumes them at another member.</summary>
 internal sealed class WatchClient
 {
-    private static readonly TimeSpan s_progressInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(200);
+    private const long WholeStream = -1;
 
     private readonly World _world;
+    private readonly ApiClient _client;
     private readonly SimRandom _chance;
-    private readonly SimProcess _process;
-    private readonly bool _isSlow;
-    private WatchFeed? _feed;
-    private SimMember? _target;
-    private TimeSpan _lastDelivery;
-    private readonly bool _probes;
-    private int _stream;
+    private readonly RandomRequests _requests;
+    private readonly List<WatchRecord> _wanted = [];
+
+    // These describe the present stream.
+    private readonly Queue<WatchRecord> _requested = new();
+    private readonly Dictionary<long, WatchRecord> _created = [];
+    private WatchResponse? _fragments;
+    private WatchConnection? _stream;
 
     public WatchClient(int number, World world)
     {
-        _world = world;
-        _chance = SimRandom.For(world.Plan.Seed, $"watcher {number}");
-        _process = world.NewClientProcess($"watcher{number}");
-        _isSlow = _chance.Chance(3000);
-        (string key, string? end) = _chance.Below(4) switch
+        (_world, _client) = (world, new ApiClient(world, $"watcher{number}"));
+        (_chance, _requests) = (_client.Chance, new RandomRequests(world, _client.Chance));
+        _client.Slowness = _chance.OneOf(0, 200, 2000);
+    }
+
+    /// <summary>The watches that must get every event in the end.</summary>
+    public IEnumerable<WatchRecord> Open => _wanted;
+
+    private long Compacted => _world.States.Model[^1].Compacted;
+
+    public void Start() => _client.Start(async () =>
+    {
+        int mostWatches = _chance.Between(1, 6), restlessness = _chance.Magnitude(100, 3000);
+        while (true)
         {
-            0 => ("k/a0", null),
-            1 => ("k/a", "k/b"),
-            2 => ("k/b", "k/c"),
-            _ => ("k/", "l0"),
-        };
-        Record = new WatchRecord($"watcher {number} of {key}", key, end, _chance.Chance(2000), _chance.Chance(4000))
-        {
-            From = _chance.Chance(5000) ? 2 : 0,
-        };
-        Record.Resume = Record.From;
-        _probes = number == 0;
-        world.Watches.Add(Record);
-    }
-
-    public WatchRecord Record { get; private set; }
-
-    public void Start()
-    {
-        _process.Soon("watcher", Connect);
-        _process.After(s_lookInterval, "look", Look);
-        _process.After(s_progressInterval, "tick", Tick);
-    }
-
-    /// <summary>Now and then the stream breaks, or its member dies.</summary>
-    private void Look()
-    {
-        _process.After(s_lookInterval, "look", Look);
-        if (_feed is { IsOpen: true } && !_chance.Chance(_world.LoadIsOver ? 0 : _probes ? 2000 : 100))
-            return;
-        _feed?.Close();
-        Connect();
-    }
-
-    private void Tick()
-    {
-        _process.After(s_progressInterval, "tick", Tick);
-        if (_feed is not { IsOpen: true } feed)
-            return;
-        feed.NotifyProgress();
-        if (_chance.Chance(3000))
-            feed.RequestProgress();
-    }
+            await _client.PauseAsync(_chance.Milliseconds(_world.LoadIsOver ? 200 : 1, 500));
+            if (_stream is not { IsOpen: true } || (!_world.LoadIsOver && _chance.Chance(restlessness / 8)))
+                Connect();
+            if (_world.LoadIsOver)
+                continue;
+            if (_created.Count > 0 && _chance.Chance(restlessness))
+                Cancel(_chance.Pick([.. _created.Keys]));
+            if (_wanted.Count < mostWatches)
+                Begin();
+            if (_chance.Chance(2000))
+                _stream!.Send(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+        }
+    });
 
     private void Connect()
     {
-        _feed = null;
-        _target = _world.PickMember(_chance);
-        if (_target.Running is null)
-            return; // Look tries again.
-        if (_probes && _world.HighestCompaction > 1)
-            BeginAtCompaction();
-        int stream = ++_stream;
-        _feed = new WatchFeed(_target, response => Carry(stream, response), Pace);
-        WatchFlags flags = WatchFlags.ProgressNotify
-            | (Record.WithoutDeletes ? WatchFlags.NoDelete : WatchFlags.None)
-            | (Record.WithPrevious ? WatchFlags.PreviousKeyValue : WatchFlags.None);
-        _feed.Create(Record.Key, Record.RangeEnd, Record.Resume, flags);
+        _stream?.Close();
+        _requested.Clear();
+        _created.Clear();
+        (_fragments, _stream) = (null, new WatchConnection(_world, _client, _world.PickMember(_chance), Receive));
+        _wanted.ForEach(Request);
     }
 
-    /// <summary>At the oldest revision that is left: deletions are easily forgotten there.</summary>
-    private void BeginAtCompaction()
+    private void Begin()
     {
-        Record = Record.StartOver(_world.HighestCompaction);
-        _world.Watches.Add(Record);
-    }
-
-    private TimeSpan Pace() => _isSlow && _chance.Chance(500)
-        ? _chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2))
-        : _chance.Between(TimeSpan.FromMicroseconds(5), TimeSpan.FromMilliseconds(2));
-
-    /// <summary>Responses of one stream arrive in order.</summary>
-    private void Carry(int stream, WatchResponse response)
-    {
-        TimeSpan now = _world.Scheduler.Now;
-        TimeSpan arrival = now + _world.ClientNetwork.Latency();
-        _lastDelivery = arrival > _lastDelivery ? arrival : _lastDelivery + TimeSpan.FromTicks(1);
-        _process.After(_lastDelivery - now, "watch response", () => Receive(stream, response));
-    }
-
-    private void Receive(int stream, WatchResponse response)
-    {
-        if (stream != _stream)
-            return;
-        if (response.Created)
+        string[] keys = [.. new[] { _requests.KeyText(), _requests.KeyText() }.Order(StringComparer.Ordinal)];
+        (string key, string? end) = _chance.OneOf<(string, string?)>(
+            ("k/a0", null), ("k/", "l0"), (keys[0], null), (keys[0], keys[1] + "\0"), (keys[0], "\0"), ("\0", "\0"));
+        long from = _chance.OneOf(0, _requests.Revision(), _requests.Revision(), _world.Log.Last + _chance.Magnitude(1, 63));
+        var watch = new WatchRecord($"{_client.Process.Name} of {key}", key, end, _chance.Chance(1500), _chance.Chance(4000))
         {
-            if (Record.From == 0)
-                (Record.From, Record.Resume) = (response.Header.Revision + 1, response.Header.Revision + 1);
-            if (!response.Canceled)
-                return;
-        }
+            WithoutPuts = _chance.Chance(1500),
+            From = from,
+            Resume = from,
+        };
+        _wanted.Add(watch);
+        _world.Watches.Add(watch);
+        Request(watch);
+    }
+
+    private void Request(WatchRecord watch)
+    {
+        var create = new WatchCreateRequest
+        {
+            Key = KvCodec.Bytes(watch.Key),
+            RangeEnd = KvCodec.Bytes(watch.RangeEnd ?? ""),
+            StartRevision = watch.Resume,
+            PrevKv = watch.WithPrevious,
+            ProgressNotify = _chance.Chance(5000),
+            Fragment = _chance.Chance(5000),
+            WatchId = _chance.Chance(2000) ? _chance.Below(8) : 0,
+            Filters = { watch.WithoutPuts ? [FilterType.Noput] : [], watch.WithoutDeletes ? [FilterType.Nodelete] : [] },
+        };
+        _requested.Enqueue(watch);
+        _stream!.Send(new WatchRequest { CreateRequest = create });
+    }
+
+    private void Cancel(long id)
+    {
+        if (_wanted.Remove(_created[id]))
+            _stream!.Send(new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = id } });
+    }
+
+    private void Receive(WatchResponse response)
+    {
+        if (response.Created)
+            Created(_requested.Dequeue(), response);
+        else if (response.WatchId == WholeStream)
+            _created.Values.ToList().ForEach(each => Record(each, response));
+        else if (!_created.TryGetValue(response.WatchId, out WatchRecord? watch))
+            Fail("response for no watch", response, unless: response.Canceled);
+        else if (response.Canceled)
+            Canceled(watch, response);
+        else if (Join(response) is { } whole)
+            Record(watch, whole);
+    }
+
+    private WatchResponse? Join(WatchResponse response)
+    {
+        WatchResponse whole = _fragments ?? response;
+        if (_fragments is not null)
+            whole.Events.AddRange(response.Events);
+        Fail("fragments are mixed", response, unless: whole.WatchId == response.WatchId);
+        _fragments = response.Fragment ? whole : null;
+        return response.Fragment ? null : whole;
+    }
+
+    private void Created(WatchRecord watch, WatchResponse response)
+    {
         if (response.Canceled)
         {
-            Canceled(response);
+            Fail("rejected", response, unless: response.CancelReason.Contains("duplicate watch ID", StringComparison.Ordinal));
+            Request(watch);
             return;
         }
-        Record.Add(response);
-        long last = response.Events.Count > 0 ? response.Events[^1].Kv.ModRevision : response.Header.Revision;
-        Record.Resume = Math.Max(Record.Resume, last + 1);
+        Fail("id used twice", response, unless: _created.TryAdd(response.WatchId, watch));
+        if (watch.From == 0)
+            watch.From = watch.Resume = response.Header.Revision + 1;
     }
 
-    private void Canceled(WatchResponse response)
+    private void Record(WatchRecord watch, WatchResponse response)
     {
-        if (response.CancelReason == Protocol.Errors.EtcdError.DatabaseDamaged.Message
-            && _world.Members.Exists(static one => one.HasDamage))
+        watch.Add(response);
+        foreach (Event change in response.Events)
         {
-            _feed?.Close();
-            _feed = null;
+            KeyValue[] before = _world.States.Model[^1].Past.ElementAtOrDefault((int)change.Kv.ModRevision - 1) ?? [];
+            KeyValue? previous =
+                watch.WithPrevious && change.Kv.Version != 1 ? Array.Find(before, pair => pair.Key == change.Kv.Key) : null;
+            bool mayLack = change.Kv.ModRevision <= Compacted || _stream!.Machine.WasDamaged;
+            Fail("wrong previous value", response, unless: Equals(change.PrevKv, previous) || (change.PrevKv is null && mayLack));
+        }
+        long last = response.Events is [.., var newest] ? newest.Kv.ModRevision : response.Header.Revision;
+        Fail("header behind its events", response, unless: response.Header.Revision >= last);
+        watch.Resume = Math.Max(watch.Resume, last + 1);
+    }
+
+    private void Canceled(WatchRecord watch, WatchResponse response)
+    {
+        _created.Remove(response.WatchId);
+        if (!_wanted.Contains(watch))
+        {
+            if (response.CompactRevision > 0)
+                Connect(); // The request to cancel it is still under way.
             return;
         }
-        if (response.CompactRevision == 0)
+        bool isDamage = response.CancelReason == EtcdError.DatabaseDamaged.Message && _stream!.Machine.WasDamaged;
+        bool isCompacted = response.CompactRevision > watch.Resume && response.CompactRevision <= Compacted;
+        Fail("cancelled without need", response, unless: isDamage || isCompacted);
+        if (!isCompacted)
         {
-            _world.Findings.Add("watch: refused", $"{Record.Watcher}: {response.CancelReason}");
+            _stream!.Close();
             return;
         }
-        if (response.CompactRevision <= Record.Resume)
-            _world.Findings.Add("watch: cancelled without need", $"{Record.Watcher} wanted {Record.Resume}, compacted was {response.CompactRevision}");
-        if (response.CompactRevision > _world.HighestCompaction)
-            _world.Findings.Add("watch: cancelled without need", $"{Record.Watcher}: nobody compacted at {response.CompactRevision}");
-        Record.Gaps.Add((Record.Resume, response.CompactRevision));
-        Record.Resume = response.CompactRevision + 1;
-        _feed?.Close();
-        _feed = null; // Look connects again.
+        watch.Gaps.Add((watch.Resume, response.CompactRevision - 1));
+        watch.Resume = response.CompactRevision;
+        Request(watch);
+    }
+
+    private void Fail(string promise, WatchResponse response, bool unless)
+    {
+        if (!unless)
+            _world.Findings.Add($"watch: {promise}", $"{_client.Process.Name} got {response}");
     }
 }

@@ -20,6 +20,7 @@ internal sealed class SimLogSink(SimProcess process, List<string>? reached) : IL
     {
         if (s_milestones.TryGetValue(message, out string? milestone))
             reached?.Add(milestone);
+        process.Witness?.Logged(message, fields);
         Trace trace = process.Scheduler.Trace;
         if (!trace.HasText)
         {

@@ -1,3 +1,4 @@
+using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -44,6 +45,7 @@ internal sealed class SimMember
     /// <summary>The last run got as far as its peer port.</summary>
     private bool _hasOpened;
     private bool _diskIsFine;
+    private bool _servesAhead;
     private int _lives;
     private TimeSpan _diskLatency;
 
@@ -56,7 +58,11 @@ internal sealed class SimMember
         _keyChance = SimRandom.For(seed, $"keys of machine {number}");
         Skew = TimeSpan.FromMilliseconds(Chance.Between(-3000, 3000));
         _disk = NewDisk(new CrashDisk((int)Chance.Next()));
-        _machine = new SimProcess(scheduler, $"machine{number}") { Crashed = exception => findings.Add("simulator", exception.ToString()) };
+        _machine = new SimProcess(scheduler, $"machine{number}")
+        {
+            Crashed = exception => findings.Add("simulator", exception.ToString()),
+            IsOutside = true,
+        };
     }
 
     /// <inheritdoc cref="World.Reached"/>
@@ -68,13 +74,28 @@ internal sealed class SimMember
 
     public SimRandom Chance { get; }
 
-    public IFileSystem Disk => _disk;
+    public CrashDisk Disk => _disk;
 
     /// <summary>For the next start.</summary>
     public MemberOptions Options => _options;
 
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
+
+    /// <summary>Changes the settings for one start.</summary>
+    public Func<MemberOptions, MemberOptions> Vary { get; init; } = static options => options;
+
+    /// <summary>Null outside a <see cref="World"/>.</summary>
+    public Witness? Witness { get; set; }
+
+    /// <inheritdoc cref="SimClock.Speed"/>
+    public int ClockSpeed { get; init; } = 100;
+
+    /// <summary>The data keys of the last run.</summary>
+    public Keyring Keys { get; private set; } = Keyring.None;
+
+    /// <summary>The disk is off, or has failed or been full since the machine was switched on.</summary>
+    public bool HasDiskFailed => _diskWasFaulty || _disk.IsOff;
 
     /// <summary>Each start is one of Go's etcd or of ours, by chance.</summary>
     public bool MayRunGo { get; init; }
@@ -143,15 +164,18 @@ internal sealed class SimMember
     public bool HasWrongData { get; set; }
 
     /// <summary>One of its files was damaged: it may stop for a repair, or refuse to run if that was its log.</summary>
-    public bool HasDamage { get; set; }
+    public bool HasDamage { get; set => (field, WasDamaged) = (value, WasDamaged || value); }
+
+    /// <summary>Damage may remain in a file that the member has not read yet.</summary>
+    public bool WasDamaged { get; private set; }
 
     /// <summary>Of the last member that ran here; 0 before the first.</summary>
     public ulong MemberId { get; private set; }
 
     public PromiseChecker Promises { get; private set; }
 
-    /// <summary>A member that had company may have shown entries that a crash then took from its log.</summary>
-    private bool MayHaveServedAhead => _options.ServesAheadOfDisk && _network.Machines > 1;
+    /// <summary>A member that has company may show entries that a crash then takes from its log.</summary>
+    private bool MayServeAhead => _servesAhead && _network.Machines > 1;
 
     public void Boot(TimeSpan after)
     {
@@ -171,6 +195,20 @@ internal sealed class SimMember
     {
         EndLife();
         _disk.EndProgram();
+    }
+
+    /// <summary>kill -9 in the middle of a turn, whose rest has no effect.</summary>
+    public void KillInTurn()
+    {
+        _diskIsFine |= !HasDiskFailed;
+        _disk.CutPower();
+        SimProcess life = Process!;
+        life.Die();
+        _machine.After(TimeSpan.Zero, "the process ends", () =>
+        {
+            if (Process == life)
+                EndOfBrokenDisk();
+        });
     }
 
     /// <summary>What was not synced is kept, lost or garbled.</summary>
@@ -210,6 +248,8 @@ internal sealed class SimMember
         _machine.After(period, "starved", () => Starve(time - period));
     }
 
+    public void StallAnyLoop(SimRandom chance, TimeSpan time) => _executor?.StallAny(chance, _scheduler.Now + time);
+
     public void StallApply(TimeSpan time) => _executor?.Stall("-apply", _scheduler.Now + time);
 
     /// <summary>Every sync takes so long, also after a restart.</summary>
@@ -240,7 +280,7 @@ internal sealed class SimMember
     }
 
     /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
-    public void TakeOver(SimMember old) => (_disk, Skew, _hasStarted) = (old._disk, old.Skew, true);
+    public void TakeOver(SimMember old) => (_disk, Skew, WasDamaged, _hasStarted) = (old._disk, old.Skew, old.WasDamaged, true);
 
     /// <summary><c>etcdutl snapshot restore</c>, before the first start.</summary>
     public void Restore(byte[] database)
@@ -265,6 +305,7 @@ internal sealed class SimMember
     public void FailDisk(int afterOperations, DiskFault fault)
     {
         int left = afterOperations;
+        _diskIsFine = false;
         _disk.Fault = _ =>
         {
             if (left-- > 0)
@@ -315,7 +356,13 @@ internal sealed class SimMember
 
     private void StartLife()
     {
-        var process = new SimProcess(_scheduler, $"{Name}.{++_lives}") { Crashed = OnCrash, AfterTurn = LookAfter, Carrier = Carrier };
+        var process = new SimProcess(_scheduler, $"{Name}.{++_lives}")
+        {
+            Crashed = OnCrash,
+            AfterTurn = LookAfter,
+            Carrier = Carrier,
+            Witness = Witness,
+        };
         Process = process;
         AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) : null;
         LifeBegan = _scheduler.Now;
@@ -325,9 +372,10 @@ internal sealed class SimMember
     /// <summary>One life of the program. It is the only place that calls the product's lifecycle.</summary>
     private async Task RunAsync(SimProcess process)
     {
-        (_clock, _stop) = (new SimClock(process) { Skew = Skew }, new CancellationTokenSource());
+        (_clock, _stop) = (new SimClock(process) { Skew = Skew, Speed = ClockSpeed }, new CancellationTokenSource());
         var log = new Logger(new SimLogSink(process, Reached), LogLevel.Info, _clock);
-        MemberOptions options = _options with { ForceNewCluster = _options.ForceNewCluster || ForcesNewCluster };
+        MemberOptions options = Vary(_options with { ForceNewCluster = _options.ForceNewCluster || ForcesNewCluster });
+        _servesAhead = options.ServesAheadOfDisk;
         Action<string> used = new LayoutChecker(options, _findings).Check;
         var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used)
         {
@@ -349,7 +397,7 @@ internal sealed class SimMember
     private SimPorts NewPorts(MemberRun run, SimProcess process)
     {
         (_executor, _hasOpened) = (new SimExecutor(process), false);
-        return Ports = new SimPorts(run, new PeerPort(_network, this, process), new PeerLine(_network, this, process), new SimObserver())
+        return Ports = new SimPorts(run, new PeerPort(_network, this, process), new PeerLine(_network, this, process))
         {
             Complete = Complete,
             PeerPortOpened = OnStarted,
@@ -360,7 +408,8 @@ internal sealed class SimMember
 
     private MemberOptions Complete(MemberOptions setup)
     {
-        setup = setup with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+        Keys = new Keyring(KeySources(), random: _keyChance.Bytes);
+        setup = setup with { Executor = _executor!, Keys = Keys };
         return AsGo is null ? setup : GoPeer.Restrict(setup);
     }
 
@@ -374,6 +423,7 @@ internal sealed class SimMember
         }
         (_hasStarted, _hasOpened, MemberId, BootFailure) = (true, true, Running.MemberId, null);
         SlowDisk(_diskLatency);
+        Witness?.Started();
         Started?.Invoke(this);
         _ = CheckPromisesAsync(Running);
     }
@@ -401,7 +451,11 @@ internal sealed class SimMember
 
     private void Exited(RunOutcome outcome)
     {
-        if (outcome.End == RunEnd.Stopped)
+        if (Process is { IsPreempted: true } or { IsDead: true })
+        {
+            KillInTurn();
+        }
+        else if (outcome.End == RunEnd.Stopped)
         {
             Kill();
             Boot(s_supervisorPause);
@@ -427,7 +481,7 @@ internal sealed class SimMember
     {
         BootFailure = exception;
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
-        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && !IsExplainedByDamage(exception)
+        if (!_disk.IsOff && !(_diskWasFaulty && IsFromDisk(exception)) && !HasWrongData && !IsExplainedByDamage(exception)
             && (_hasStarted || !_options.JoinExisting))
         {
             string cure = exception is BootException { Cure: { } text } ? $"; {text}" : "";
@@ -448,12 +502,13 @@ internal sealed class SimMember
     /// <summary>After each turn: has the power failed, or has the member stopped itself?</summary>
     private void LookAfter()
     {
+        Witness?.TurnEnded();
         if (_disk.IsOff)
             EndOfBrokenDisk();
         else if (Running is { Stopped.IsCompleted: true } member)
             Stopped(member.Stopped.GetAwaiter().GetResult());
         else if (Running is { Readiness: >= Readiness.Readable } readable)
-            Promises.Shown(readable.Kv.CurrentRevision, mayLackUnsaved: !readable.IsReady && MayHaveServedAhead);
+            Promises.Shown(readable.Kv.CurrentRevision, readable.IsReady, MayServeAhead);
     }
 
     /// <summary>Judges why the member has stopped. Unless its disk or an invariant broke, the runner decides what follows.</summary>
@@ -461,7 +516,7 @@ internal sealed class SimMember
     {
         if (reason is null && _stop!.IsCancellationRequested)
             return;
-        bool hasDiskFailed = _diskWasFaulty || Ports!.Observer.SawDiskTrouble;
+        bool hasDiskFailed = _diskWasFaulty && IsFromDisk(reason);
         bool isExpected = reason is null || (HasDamage && reason is DamageException) || (HasWrongData && reason is BootException);
         if (!isExpected && !hasDiskFailed)
             _findings.Add("member stopped", $"{Name} stopped: {reason}");
@@ -471,11 +526,18 @@ internal sealed class SimMember
             EndOfBrokenDisk();
     }
 
+    private static bool IsFromDisk(Exception? failure) =>
+        failure is not (null or Foundation.CorruptException)
+        && (failure is IOException or BoltException { Error: BoltError.DatabasePoisoned } || IsFromDisk(failure.InnerException));
+
     private void OnCrash(Exception exception)
     {
         if (!_disk.IsOff && !(exception is IOException && _diskWasFaulty))
             _findings.Add("crash", $"nothing in {Name} caught: {exception}");
-        EndOfBrokenDisk();
+        if (Process is { IsPreempted: true } or { IsDead: true })
+            KillInTurn();
+        else
+            EndOfBrokenDisk();
     }
 
     private void EndOfKilledProcess()
@@ -517,14 +579,8 @@ internal sealed class SimMember
     private void ReplaceDisk()
     {
         _diskIsFine = false;
-        _disk = NewDisk(_disk.AfterPowerCut((int)Chance.Next(), UnsyncedFates.All, FatesOf));
+        _disk = NewDisk(PowerCut.Of(_disk, _options.LogDirectory, Chance));
     }
-
-    /// <summary>Sectors of the log are there or not. Noise in its tail cannot be told from damage to what was acknowledged: there the
-    /// member refuses to start, as etcd does, and no cluster of one would survive that. Noise in an audit log may hit signed lines,
-    /// which verification must report.</summary>
-    private static UnsyncedFates FatesOf(string path) =>
-        Path.GetExtension(path) is ".wal" or ".log" ? UnsyncedFates.Dropped | UnsyncedFates.Kept : UnsyncedFates.All;
 
     private void Copy(CrashDisk from, string folder)
     {

@@ -3,18 +3,20 @@ using Etcd.Store.Backend;
 
 namespace Etcd.Simulation.Cluster;
 
-/// <summary>Remembers whether the disk refused something.</summary>
+/// <summary>Takes the place of the metrics, which no check reads.</summary>
 internal sealed class SimObserver : IMemberObserver
 {
-    public bool SawDiskTrouble { get; private set; }
-
     public void Committed(in CommitReport report)
     {
     }
 
-    public void OutOfSpace(IOException reason) => SawDiskTrouble = true;
+    public void OutOfSpace(IOException reason)
+    {
+    }
 
-    public void Failed(Exception reason) => SawDiskTrouble = true;
+    public void Failed(Exception reason)
+    {
+    }
 
     public void WalSynced(TimeSpan elapsed)
     {

@@ -1,3 +1,4 @@
+using Etcd.Api;
 using Etcd.Protocol.Certificates;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
@@ -7,13 +8,14 @@ using Etcd.Simulation.Network;
 namespace Etcd.Simulation.Cluster;
 
 /// <summary>The ports of one run of a member, on the virtual network.</summary>
-internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line, SimObserver observer) : IPorts
+internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line) : IPorts
 {
     public MemberRun Run => run;
 
     public PeerPort Port => port;
 
-    public SimObserver Observer => observer;
+    /// <summary>Made at the first call of a client.</summary>
+    public EtcdApi? Api { get; set; }
 
     /// <summary>Gives the settings what the machine has for this run: threads and keys.</summary>
     public required Func<MemberOptions, MemberOptions> Complete { get; init; }
@@ -36,7 +38,7 @@ internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line, SimO
     public Task<MemberSurroundings> ReserveAsync(MemberOptions setup)
     {
         run.Lifetime.OnStop(Closed);
-        return Task.FromResult(new MemberSurroundings(Complete(setup), new PeerLinks(port, line), observer));
+        return Task.FromResult(new MemberSurroundings(Complete(setup), new PeerLinks(port, line), new SimObserver()));
     }
 
     public Task<bool> LeadsToPeerPortAsync(string url) => Task.FromResult(port.IsAt(url));

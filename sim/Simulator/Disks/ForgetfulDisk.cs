@@ -1,6 +1,7 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Simulation.Mutations;
+using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Disks;
 
@@ -38,7 +39,11 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
 
     public IReadOnlyList<string> List(string directory) => disk.List(directory);
 
-    public void DeleteFile(string path) => disk.DeleteFile(path);
+    public void DeleteFile(string path)
+    {
+        disk.DeleteFile(path);
+        Report("deletes", path);
+    }
 
     public void DeleteDirectory(string path) => disk.DeleteDirectory(path);
 
@@ -46,6 +51,7 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
     {
         used(to);
         disk.Rename(from, to);
+        Report("renames", to);
     }
 
     public void SyncDirectory(string path)
@@ -53,6 +59,8 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
         if (!Planted.Has(nameof(PlantedBug.CutWithoutDirectorySync)) || !path.EndsWith("/wal", StringComparison.Ordinal))
             disk.SyncDirectory(path);
     }
+
+    private static void Report(string verb, string path) => SimProcess.Current?.Witness?.Notice($"{verb} {Path.GetExtension(path)}");
 
     private sealed class ForgetfulFile(IFile file) : IFile
     {

@@ -1,4 +1,6 @@
-using Etcd.Protocol.Errors;
+using System.Runtime.InteropServices;
+using Etcd.Protocol.Rpc;
+using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
@@ -9,27 +11,61 @@ namespace Etcd.Simulation.Faults;
 /// <summary>Makes the planned faults happen.</summary>
 internal sealed class FaultInjector(World world)
 {
+    /// <summary>A fault that waits strikes at one in so many events that happen for the first time.</summary>
+    private const int EventsPerStrike = 6;
+
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "rare events");
+    private readonly Dictionary<string, int> _events = [];
+    private readonly Queue<PlannedFault> _waiting = new();
     private readonly SortedDictionary<FaultKind, int> _injected = [];
 
     public IReadOnlyDictionary<FaultKind, int> Injected => _injected;
 
+    /// <summary>When the last fault ends that may keep a leader from its quorum or from its disk.</summary>
+    public TimeSpan QuorumDisturbedUntil { get; private set; }
+
     public void Plan()
     {
         foreach (PlannedFault fault in world.Plan.Faults)
-            world.At(world.Scheduler.Now + fault.At, $"fault {fault.Number}: {fault.Kind}", () => Inject(fault));
+            world.At(world.Scheduler.Now + fault.At, $"fault {fault.Number}: {fault.Kind}", () => Begin(fault));
     }
 
-    private void Inject(PlannedFault fault)
+    /// <summary>In the middle of a member's turn.</summary>
+    /// <returns>How often the event has happened in this run.</returns>
+    public int Notice(SimMember machine, string what)
+    {
+        int times = ++CollectionsMarshal.GetValueRefOrAddDefault(_events, what, out _);
+        if (_waiting.Count == 0 || _chance.Below(EventsPerStrike * times) != 0 || !world.Members.Contains(machine) || machine.Disk.IsOff)
+            return times;
+        PlannedFault fault = _waiting.Dequeue();
+        if (fault.Kind is FaultKind.PowerCutInDiskOperation or FaultKind.KillInDiskOperation or FaultKind.DiskError)
+            Inject(fault, machine);
+        else
+            world.At(world.Scheduler.Now, $"fault {fault.Number} after: {what}", () => Inject(fault, machine));
+        return times;
+    }
+
+    private void Begin(PlannedFault fault)
+    {
+        if (fault.AwaitsRareEvent)
+            _waiting.Enqueue(fault);
+        else
+            Inject(fault, fault.HitsLeader && world.Leader is { } leader ? leader : world.Members[fault.Member % world.Members.Count]);
+    }
+
+    private void Inject(PlannedFault fault, SimMember target)
     {
         if (world.LoadIsOver)
             return;
-        SimMember target = fault.HitsLeader && world.Leader is { } leader ? leader : world.Members[fault.Member % world.Members.Count];
         var chance = new SimRandom(fault.Seed);
+        int operations = chance.Magnitude(1, fault.AwaitsRareEvent ? 31 : 255) - 1;
         bool isDamage = fault.Kind is >= FaultKind.FlippedBit and <= FaultKind.LostFile;
         if (isDamage && !new FileDamage(world, target, fault.Kind, chance).TryBegin())
             return;
         world.Scheduler.Trace.Event(world.Scheduler.Now, target.Name, fault.Kind.ToString());
         _injected[fault.Kind] = _injected.GetValueOrDefault(fault.Kind) + 1;
+        if (fault.Kind is not (FaultKind.ApplyStall or FaultKind.ClockJump) && world.Scheduler.Now + fault.Lasts > QuorumDisturbedUntil)
+            QuorumDisturbedUntil = world.Scheduler.Now + fault.Lasts;
         switch (fault.Kind)
         {
             case FaultKind.PowerCut:
@@ -37,7 +73,7 @@ internal sealed class FaultInjector(World world)
                 target.Boot(fault.Lasts);
                 break;
             case FaultKind.PowerCutInDiskOperation:
-                target.FailDisk(chance.Below(chance.Chance(5000) ? 20 : 300), DiskFault.PowerCut);
+                target.FailDisk(operations, DiskFault.PowerCut);
                 break;
             case FaultKind.PowerCutOfAll:
                 foreach (SimMember member in world.Members)
@@ -51,7 +87,7 @@ internal sealed class FaultInjector(World world)
                 target.Boot(fault.Lasts / 4);
                 break;
             case FaultKind.KillInDiskOperation:
-                target.KillInDiskOperation(chance.Below(chance.Chance(5000) ? 20 : 300));
+                target.KillInDiskOperation(operations);
                 break;
             case FaultKind.Restart:
                 target.Restart();
@@ -64,32 +100,31 @@ internal sealed class FaultInjector(World world)
                 target.StallDisk(fault.Lasts);
                 break;
             case FaultKind.DiskFull:
-                target.LimitDisk(chance.Below(200_000));
+                target.LimitDisk(chance.Magnitude(1000, 200_000));
                 world.At(world.Scheduler.Now + fault.Lasts, "disk has room again", () => target.LimitDisk(null));
                 break;
             case FaultKind.DiskError:
-                target.FailDisk(chance.Below(200), DiskFault.Error);
+                target.FailDisk(operations, chance.OneOf(DiskFault.Error, DiskFault.NoSpace));
                 break;
             case FaultKind.ClockJump:
                 target.JumpClock(chance.Between(TimeSpan.FromSeconds(-30), TimeSpan.FromSeconds(30)));
                 break;
             case FaultKind.Partition or FaultKind.Isolation or FaultKind.OneWayPartition or FaultKind.BrokenLinks:
-                CutLinks(fault.Kind, target, chance);
-                MendAfter(fault.Lasts);
+                CutLinks(fault, target, chance);
                 break;
             case FaultKind.LossyNetwork:
                 (world.Network.Loss, world.Network.Doubles, world.Network.Reorders) = (chance.Below(3000), chance.Below(3000), chance.Chance(7000));
-                MendAfter(fault.Lasts);
+                End(fault, world.Network.EndLosses);
                 break;
             case FaultKind.SlowNetwork:
                 world.Network.Slowest = chance.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(700));
-                MendAfter(fault.Lasts);
+                End(fault, () => world.Network.Slowest = null);
                 break;
             case FaultKind.Replacement:
                 world.Replacer.Replace(target);
                 break;
             case FaultKind.MoveLeader:
-                MoveLeader(target);
+                MoveLeader(target, chance);
                 break;
             case FaultKind.SlowDisks:
                 SlowDisks(chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(1500)));
@@ -113,10 +148,22 @@ internal sealed class FaultInjector(World world)
                 break;
             case FaultKind.FarMember:
                 world.Network.MoveAway(target, chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(150)));
-                MendAfter(fault.Lasts);
+                End(fault, () => world.Network.MoveAway(target, TimeSpan.Zero));
                 break;
             case FaultKind.StarvedCpu:
                 target.Starve(fault.Lasts);
+                break;
+            case FaultKind.HeldMessages:
+                HoldMessages(target, world.Scheduler.Now + fault.Lasts, chance);
+                break;
+            case FaultKind.Resize:
+                world.Replacer.Resize(target);
+                break;
+            case FaultKind.SpareLearners:
+                world.Replacer.TrySpareLearners();
+                break;
+            case FaultKind.LoopStall:
+                target.StallAnyLoop(chance, fault.Lasts);
                 break;
             case >= FaultKind.FlippedBit and <= FaultKind.LostFile:
                 break;
@@ -125,8 +172,9 @@ internal sealed class FaultInjector(World world)
         }
     }
 
-    private void CutLinks(FaultKind kind, SimMember target, SimRandom chance)
+    private void CutLinks(PlannedFault fault, SimMember target, SimRandom chance)
     {
+        FaultKind kind = fault.Kind;
         HashSet<SimMember> group = [.. world.Members.Where(member => member == target || (kind == FaultKind.Partition && chance.Chance(4000)))];
         foreach (SimMember one in world.Members)
         {
@@ -140,31 +188,38 @@ internal sealed class FaultInjector(World world)
                     FaultKind.BrokenLinks => chance.Chance(3500),
                     _ => leaves || enters,
                 };
-                if (isCut)
-                    world.Network.Cut(one, other);
+                if (!isCut)
+                    continue;
+                world.Network.Cut(one, other);
+                End(fault, () => world.Network.Mend(one, other));
             }
         }
     }
 
     private void SlowDisks(TimeSpan latency) => world.Members.ForEach(member => member.SlowDisk(latency));
 
-    private void MendAfter(TimeSpan time) => world.At(world.Scheduler.Now + time, "network mended", world.Network.MendAll);
-
-    private void MoveLeader(SimMember target)
+    private void HoldMessages(SimMember target, TimeSpan until, SimRandom chance)
     {
-        if (world.Leader is { Running: { } leader, Process: { } process } && target.Running is { } next && next != leader)
-            process.Soon("move leader", () => _ = IgnoreRefusalAsync(leader.MoveLeaderAsync(next.MemberId, CancellationToken.None)));
+        int inbound = chance.OneOf(0, 2000, 10_000, 10_000), outbound = chance.OneOf(0, 2000, 10_000, 10_000);
+        foreach (SimMember other in world.Members.Where(other => other != target))
+        {
+            world.Network.Hold(other, target, inbound, until);
+            world.Network.Hold(target, other, outbound, until);
+        }
+        world.Freezes.Add((world.Scheduler.Now, until));
     }
 
-    private static async Task IgnoreRefusalAsync(ValueTask call)
+    /// <summary>A fault that outlasts the load stays until the run heals it.</summary>
+    private void End(PlannedFault fault, Action end)
     {
-        try
-        {
-            await call;
-        }
-        catch (EtcdException)
-        {
-            // Another leader, or none, or too late.
-        }
+        if (world.Scheduler.Now + fault.Lasts < world.Plan.Load)
+            world.At(world.Scheduler.Now + fault.Lasts, $"fault {fault.Number} ends", end);
+    }
+
+    private void MoveLeader(SimMember target, SimRandom chance)
+    {
+        var request = new MoveLeaderRequest { TargetID = (target == world.Leader ? world.PickMember(chance) : target).MemberId };
+        var client = new ApiClient(world, "mover");
+        client.Start(() => client.CallAsync<MoveLeaderResponse>("Maintenance/MoveLeader", request, world.Leader));
     }
 }

@@ -7,7 +7,11 @@ namespace Etcd.Simulation.Faults;
 /// <param name="HitsLeader">Whoever leads at that time, instead.</param>
 /// <param name="Lasts">How long, where it lasts.</param>
 /// <param name="Seed">Decides the details.</param>
-internal sealed record PlannedFault(int Number, TimeSpan At, FaultKind Kind, int Member, bool HitsLeader, TimeSpan Lasts, ulong Seed);
+internal sealed record PlannedFault(int Number, TimeSpan At, FaultKind Kind, int Member, bool HitsLeader, TimeSpan Lasts, ulong Seed)
+{
+    /// <summary>From its time on it waits until some member does something rare, and then hits that one.</summary>
+    public bool AwaitsRareEvent { get; init; }
+}
 
 internal enum FaultKind
 {
@@ -38,13 +42,11 @@ internal enum FaultKind
     /// <summary>The disk has no room for a while.</summary>
     DiskFull,
 
-    /// <summary>One write or sync fails with EIO.</summary>
+    /// <summary>One write or sync fails with EIO or ENOSPC.</summary>
     DiskError,
 
     /// <summary>The time of day jumps.</summary>
     ClockJump,
-
-    // From here on only where there are others.
 
     /// <summary>Two groups that cannot reach each other for a while.</summary>
     Partition,
@@ -76,7 +78,7 @@ internal enum FaultKind
     /// <summary>A machine starts with its old flags on an empty disk, while one member lags and another is down. Later it is replaced.</summary>
     WipedDisk,
 
-    // From here on damage to a file of one member, in a quarter of the seeds.
+    // The next four damage a file of one member.
 
     FlippedBit,
     ZeroedPage,
@@ -85,15 +87,13 @@ internal enum FaultKind
     LostPage,
     LostFile,
 
-    /// <summary>Where the cluster grows: one member applies nothing for a while, and its raft goes on.</summary>
+    /// <summary>One member applies nothing for a while, and its raft goes on.</summary>
     ApplyStall,
 
-    /// <summary>Where leaders change: one member gets no entries for a while, as with a full queue, and still forwards writes.</summary>
+    /// <summary>One member gets no entries for a while, as with a full queue, and still forwards writes.</summary>
     LostAppends,
 
-    // From here on one member is sick for a while, in two seeds of five.
-
-    /// <summary>Its log's disk hangs, and that of its database does not.</summary>
+    /// <summary>One member's log hangs, and its database does not.</summary>
     HungLog,
     SlowDisk,
 
@@ -102,4 +102,16 @@ internal enum FaultKind
 
     /// <summary>It runs a quarter of the time.</summary>
     StarvedCpu,
+
+    /// <summary>Messages from or to one member arrive seconds later, often in another term.</summary>
+    HeldMessages,
+
+    /// <summary>The cluster gets one member more or less.</summary>
+    Resize,
+
+    /// <summary>Learners that never start are added, changed and removed.</summary>
+    SpareLearners,
+
+    /// <summary>One background loop of a member, such as that of commits, compactions or slow watchers, gets no turn.</summary>
+    LoopStall,
 }

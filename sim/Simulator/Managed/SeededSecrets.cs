@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Managed;
@@ -16,7 +17,9 @@ internal class SeededSecrets
 
     public static void Begin(ulong seed) => t_run = (SimRandom.For(seed, "secrets"), []);
 
-    public static byte[] GetBytes(int count) => Run.Chance.Bytes(count);
+    /// <remarks>Only the program's first run fills a static field, which therefore takes nothing from the run's stream.</remarks>
+    public static byte[] GetBytes(int count, [CallerMemberName] string caller = "") =>
+        (caller.StartsWith("s_", StringComparison.Ordinal) ? new SimRandom(0) : Run.Chance).Bytes(count);
 
     public static byte[] HashData(ReadOnlySpan<byte> input)
     {

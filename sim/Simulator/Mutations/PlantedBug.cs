@@ -66,8 +66,6 @@ internal enum PlantedBug
     /// <summary>After a crash a member serves serializable reads before it has applied again what it had shown.</summary>
     LocalReadAfterCrash,
 
-    // From here on only a cluster of several can show them.
-
     /// <summary>etcd before 3.4.27 (issue 15247): a leader that does not know yet that it was replaced revokes leases.</summary>
     StaleLeaderRevokes,
 
@@ -120,8 +118,6 @@ internal enum PlantedBug
     /// <summary>With <c>--pods</c>: a recovered pod opens its peer port before it has read the record.</summary>
     PeerPortBeforeIdentity,
 
-    // From here on in a cluster whose leader changes all the time.
-
     /// <summary>A write is proposed again as soon as there is a new leader, which may still commit its first entry.</summary>
     ProposesAgainAtElection,
 
@@ -133,8 +129,6 @@ internal enum PlantedBug
 
     /// <summary>A leader appends a repeated batch of writes although it has the first copy.</summary>
     LeaderTakesEveryRepeat,
-
-    // From here on some of its members are Go's.
 
     /// <summary>A write is proposed again although it went to a leader of Go's, which passes it on to its successor.</summary>
     ProposesAgainAfterGoLeader,

@@ -12,6 +12,7 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
     private static readonly TimeSpan s_noticesLoss = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<ulong, IReadOnlyList<string>> _peers = [];
+    private readonly HashSet<ulong> _added = [];
 
     /// <summary>The member's side; null until it runs.</summary>
     public IPeerMember? Front { get; private set; }
@@ -25,6 +26,9 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     public void Send(Message message)
     {
+        if (process.IsDead)
+            return;
+        process.Witness?.Sent(message);
         self.Promises.Sent(message);
         if (Find(message.To) is not { } target)
             return;
@@ -44,7 +48,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         // A forwarded proposal has no number by which raft would know it again; the peer room sends it over one connection, once.
         bool isDoubled = message.Type != MessageType.Prop && network.Duplicates();
         for (int copies = isDoubled ? 2 : 1; copies > 0; copies--)
-            life.Receive(network.Delay(self, target), message.Type.ToString(), () => Deliver(target, bytes));
+            life.Receive(
+                network.Delay(self, target) + network.HeldFor(self, target), message.Type.ToString(), () => Deliver(target, bytes));
     }
 
     /// <summary>The peer room keeps asking each peer for its stream, and so learns of a removal. A learner without a leader sends nothing
@@ -60,13 +65,17 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     public void SendSnapshot(OutgoingSnapshot snapshot) => _ = SendSnapshotAsync(snapshot);
 
-    public void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls) => UpdatePeer(memberId, peerUrls);
-
-    public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls)
+    public void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls)
     {
-        if (!_peers.ContainsKey(memberId))
-            UpdatePeer(memberId, peerUrls);
+        _added.Add(memberId);
+        UpdatePeer(memberId, peerUrls);
     }
+
+    /// <summary>A member that was only heard from is no peer.</summary>
+    public bool HasPeer(ulong memberId, IReadOnlyList<string> peerUrls) =>
+        _added.Contains(memberId) && UrlsOf(memberId).SequenceEqual(peerUrls);
+
+    public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls) => _peers.TryAdd(memberId, peerUrls);
 
     public void UpdatePeer(ulong memberId, IReadOnlyList<string> peerUrls) => _peers[memberId] = peerUrls;
 

@@ -10,9 +10,10 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     private static readonly TimeSpan s_usual = TimeSpan.FromMilliseconds(2);
 
     private readonly List<SimMember> _machines = [];
-    private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _cutSince = [];
+    private readonly Dictionary<(SimMember From, SimMember To), int> _cuts = [];
     private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _mendedAt = [];
     private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _lastArrival = [];
+    private readonly Dictionary<(SimMember From, SimMember To), (int Share, TimeSpan Until)> _holds = [];
     private readonly Dictionary<SimMember, TimeSpan> _distances = [];
 
     /// <summary>Messages in 10 000 that get lost.</summary>
@@ -41,21 +42,48 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
 
     public bool Reaches(SimMember from, SimMember to) => !IsCut(from, to) && Connects(from, to);
 
-    public bool IsCut(SimMember from, SimMember to) => _cutSince.ContainsKey((from, to));
+    public bool IsCut(SimMember from, SimMember to) => _cuts.ContainsKey((from, to));
 
-    public void Cut(SimMember from, SimMember to) => _cutSince.TryAdd((from, to), scheduler.Now);
+    public void Cut(SimMember from, SimMember to) => _cuts[(from, to)] = _cuts.GetValueOrDefault((from, to)) + 1;
+
+    /// <summary>Ends one <see cref="Cut"/>. The link works when all have ended.</summary>
+    public void Mend(SimMember from, SimMember to)
+    {
+        if (_cuts.Remove((from, to), out int cuts) && cuts > 1)
+            _cuts[(from, to)] = cuts - 1;
+        else if (cuts == 1)
+            _mendedAt[(from, to)] = scheduler.Now;
+    }
+
+    /// <summary>So many in 10 000 of raft's messages on the link arrive only at that time, as from a connection that was stuck.</summary>
+    public void Hold(SimMember from, SimMember to, int share, TimeSpan until) => _holds[(from, to)] = (share, until);
+
+    /// <summary>How much longer the next of raft's messages on this link takes.</summary>
+    public TimeSpan HeldFor(SimMember from, SimMember to) =>
+        _holds.TryGetValue((from, to), out (int Share, TimeSpan Until) hold) && hold.Until > scheduler.Now && chance.Chance(hold.Share)
+            ? hold.Until - scheduler.Now
+            : TimeSpan.Zero;
 
     /// <summary>Every message to or from that machine takes so much longer.</summary>
     public void MoveAway(SimMember machine, TimeSpan oneWay) => _distances[machine] = oneWay;
 
-    public void MendAll()
+    public void MendAll() => MendAmong(_machines);
+
+    /// <summary>Ends all faults, except the cuts of links to and from other machines.</summary>
+    public void MendAmong(IReadOnlyList<SimMember> machines)
     {
         _distances.Clear();
-        foreach ((SimMember, SimMember) link in _cutSince.Keys)
+        _holds.Clear();
+        foreach ((SimMember, SimMember) link in _cuts.Keys.Where(link => machines.Contains(link.From) && machines.Contains(link.To)))
+        {
+            _cuts.Remove(link);
             _mendedAt[link] = scheduler.Now;
-        _cutSince.Clear();
-        (Loss, Doubles, Reorders, Slowest) = (2, 2, false, null);
+        }
+        Slowest = null;
+        EndLosses();
     }
+
+    public void EndLosses() => (Loss, Doubles, Reorders) = (2, 2, false);
 
     /// <summary>For how long both directions have worked and the other has run; null if they do not now.</summary>
     public TimeSpan? ConnectedFor(SimMember from, SimMember to)

@@ -19,7 +19,7 @@ internal sealed class BatchReport
         _seeds++;
         _time += result.Time;
         _turns += result.Turns;
-        _calls += result.Calls;
+        _calls += result.Calls.Values.Sum();
         _revisions += result.Revisions;
         _hashes += result.HashesCompared;
         _undecided += result.Undecided ? 1 : 0;

@@ -3,13 +3,10 @@ using Etcd.Server;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
-using Etcd.Simulation.Faults;
 using Etcd.Simulation.Forking;
 using Etcd.Simulation.Managed;
-using Etcd.Simulation.Mutations;
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Backend;
 using Etcd.TestKit.Histories;
 
 namespace Etcd.Simulation.Runs;
@@ -18,7 +15,7 @@ namespace Etcd.Simulation.Runs;
 /// <remarks>A cluster that is rebuilt after a disaster gets a second, shorter run of its own.</remarks>
 internal sealed class ClusterRun
 {
-    private const int Watchers = 4, Lessees = 4, HastyWriters = 3;
+    private const int Watchers = 3, Lessees = 4, HastyWriters = 3;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(14);
@@ -27,7 +24,6 @@ internal sealed class ClusterRun
     private readonly RunPlan _plan;
     private readonly Scheduler _scheduler;
     private readonly World _world;
-    private readonly FaultInjector _faults;
     private readonly List<WatchClient> _watchers = [];
     private readonly Operator _operator;
     private readonly ArchiveChecker? _archive;
@@ -38,7 +34,6 @@ internal sealed class ClusterRun
         _plan = plan;
         _scheduler = new Scheduler(plan.Seed, new Trace(text));
         _world = new World(plan, _scheduler, former);
-        _faults = new FaultInjector(_world);
         _operator = new Operator(_world);
         _archive = plan.Archives ? new ArchiveChecker(_world) : null;
         _encryption = plan.Encrypts ? new EncryptionChecker(_world) : null;
@@ -49,6 +44,7 @@ internal sealed class ClusterRun
     {
         Planted.Choose(plan.Bug.ToString());
         SeededSecrets.Begin(plan.Seed);
+        Limit.Seed = plan.Seed;
         try
         {
             var first = new ClusterRun(plan, text);
@@ -56,15 +52,19 @@ internal sealed class ClusterRun
             RunResult result = first.Finish();
             if (result.Findings.Count == 0 && plan.Rebuild != RebuildKind.None)
                 result = result.Then(first.LoseAndRebuild(text));
-            if (result.Findings.Count == 0 && plan is { ChangesLeaders: true, Bug: PlantedBug.None })
+            Limit.Seed = null;
+            if (result.Findings.Count == 0 && plan.ChangesLeaders)
                 result = result with { Findings = new LeaderChangeRun(plan.Seed, text).Run() };
             if (result.Findings.Count == 0 && plan.Forks)
                 result = result with { Findings = new ForkRun(ForkPlan.Draw(plan.Seed), text).Run() };
-            return result.Findings.Count > 0 || plan.Members < 2 ? result : result with { Findings = new RestoreRun(plan, text).Run() };
+            if (result.Findings.Count == 0 && plan.RestoresSnapshots)
+                result = result with { Findings = new RestoreRun(plan, text).Run() };
+            return result;
         }
         finally
         {
             Planted.Choose(null);
+            Limit.Seed = null;
             ParsedOnce.Forget();
         }
     }
@@ -92,7 +92,7 @@ internal sealed class ClusterRun
         _world.Reached.Add($"rebuilt by {_plan.Rebuild}");
         StartClients(watchers: 0, lessees: 0);
         _world.Replacer.Grow();
-        _faults.Plan();
+        _world.Faults.Plan();
         RunResult result = Finish();
         if (!Failed())
             checker.CheckEnd();
@@ -103,10 +103,13 @@ internal sealed class ClusterRun
     {
         _scheduler.RunUntil(_plan.Load, Failed);
         _world.LoadIsOver = true;
-        TimeSpan calmSince = Recover();
         if (!Failed())
-            _scheduler.RunUntil(calmSince + s_calm, Failed);
+            new QuorumChecker(_world).Check();
+        Recover();
+        TimeSpan calmSince = WaitForCalm();
         bool undecided = Check(calmSince);
+        if (!Failed())
+            new CalmChecker(_world).Check();
         if (!Failed())
             _world.Managed?.Check();
         if (!Failed())
@@ -115,7 +118,7 @@ internal sealed class ClusterRun
             _archive?.Check();
         if (!Failed())
             _world.Audit?.Check(_world.Members);
-        if (!Failed() && !_plan.HasPriorities)
+        if (!Failed() && _plan.ChecksLeadership)
             new LeadershipChecker(_world).Check();
         if (!Failed() && (_plan.Rebuild == RebuildKind.None || _world.Former is not null))
             _world.Managed?.CheckRejoin();
@@ -129,10 +132,10 @@ internal sealed class ClusterRun
             _scheduler.Trace.Hash,
             _scheduler.Now,
             _scheduler.Turns,
-            _world.History.Calls.Count + _world.History.Reads.Count,
+            _world.Calls,
             _world.Log.Revisions.Count(),
             _world.Hashes.Compared,
-            _faults.Injected,
+            _world.Faults.Injected,
             _world.Reached,
             undecided);
 
@@ -148,15 +151,14 @@ internal sealed class ClusterRun
         StartClients(Watchers, Lessees);
         if (_plan.Grows)
             _world.Replacer.Grow();
-        _faults.Plan();
+        _world.Faults.Plan();
     }
 
     private SimRandom Configure(int founders)
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
-        _world.Settings = Settings(chance, string.Join(',', Enumerable.Range(0, founders).Select(i => $"m{i}={_world.UrlOf(i)}")));
-        _world.Settings.ServesAheadOfDisk = _plan.ServesAheadOfDisk;
-        _world.Settings.MaxLearners = _plan.IsManaged ? 4 : 1;
+        string cluster = string.Join(',', Enumerable.Range(0, founders).Select(i => $"m{i}={_world.UrlOf(i)}"));
+        _world.Settings = new MemberOptions { DataDirectory = "/data", InitialCluster = cluster, WalSegmentBytes = 64 << 10 };
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
         _archive?.Begin();
@@ -167,7 +169,10 @@ internal sealed class ClusterRun
     private void StartClients(int watchers, int lessees)
     {
         for (int i = 0; i < _plan.Clients; i++)
+        {
             new KvClient(i, _world).Start();
+            new RandomClient(i, _world).Start();
+        }
         for (int i = 0; i < watchers; i++)
         {
             var watcher = new WatchClient(i, _world);
@@ -178,46 +183,15 @@ internal sealed class ClusterRun
             new LeaseClient(i, _world).Start();
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
+        if (_plan.ChangesUsers)
+            new AuthClient(_world).Start();
+        new BarrierChecker(_world).Start();
         _operator.Start();
         _world.Managed?.Start();
     }
 
-    /// <summary>Small limits, different in each run, so that segments are cut, snapshots taken and batches filled all the time.</summary>
-    private static MemberOptions Settings(SimRandom chance, string cluster) => WithShortLogAtTimes(chance, new()
-    {
-        Name = "",
-        DataDirectory = "/data",
-        PeerUrls = [],
-        ClientUrls = [],
-        InitialCluster = cluster,
-        SnapshotCount = (ulong)chance.Between(10, 400),
-        SnapshotCatchUpEntries = (ulong)chance.Between(1, 100),
-        LeaseCheckpointInterval = TimeSpan.FromSeconds(1),
-        WalSegmentBytes = chance.Between(8, 200) << 10,
-        Backend = new BackendOptions { BatchInterval = TimeSpan.FromMilliseconds(chance.Between(5, 400)), BatchLimit = chance.Between(5, 2000) },
-        CompactionBatchLimit = chance.Between(2, 100),
-        CompactionSleepInterval = TimeSpan.FromMilliseconds(chance.Between(1, 50)),
-        MaxSnapshotFiles = chance.Between(1, 5),
-        MaxWalFiles = chance.Between(1, 5),
-        HeapBytes = 6 * (chance.Between(16, 1600) << 10), // The log gets a sixth, and waiting events a sixteenth.
-        MaxRequestBytes = 1 << 10,
-        PreVote = !chance.Chance(2000),
-        LeastSurplusBytes = chance.Between(1, 64) << 10,
-        SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
-        ScrubInterval = TimeSpan.FromMilliseconds(500),
-        BootDefragmentationBytes = chance.Chance(5000) ? 1 : 0,
-        SnapshotPartBytes = chance.Between(8, 64) << 10,
-        CatchesUpFromDisk = !chance.Chance(4000),
-        EntryCostBytes = chance.Chance(5000) ? 0 : chance.Between(1, 1024),
-    });
-
-    /// <summary>In a quarter of the runs memory holds so few entries that most faults end in a catch-up from the segments.</summary>
-    private static MemberOptions WithShortLogAtTimes(SimRandom chance, MemberOptions options) =>
-        chance.Chance(2500) ? options with { SnapshotCount = (ulong)chance.Between(3, 10), SnapshotCatchUpEntries = 1 } : options;
-
     /// <summary>Ends all faults and waits until every member has what the others have.</summary>
-    /// <returns>Since when that is so.</returns>
-    private TimeSpan Recover()
+    private void Recover()
     {
         _world.Network.MendAll();
         foreach (SimMember member in _world.Members)
@@ -226,7 +200,7 @@ internal sealed class ClusterRun
             member.Heal();
         }
         if (Failed())
-            return _scheduler.Now;
+            return;
         _world.At(_scheduler.Now, "missing machines", _world.Replacer.BootMissing);
         TimeSpan deadline = _scheduler.Now + s_patience;
         // Clients get the answers to their last calls first.
@@ -234,7 +208,22 @@ internal sealed class ClusterRun
         _scheduler.RunUntil(deadline, () => Failed() || HasSettled());
         if (!Failed() && !HasSettled())
             _world.Findings.Add("no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
-        return _scheduler.Now;
+    }
+
+    /// <summary>Waits until one leader has led long enough for all leases to end. It may first hand over to a fitter member.</summary>
+    /// <returns>Since when it has led.</returns>
+    private TimeSpan WaitForCalm()
+    {
+        TimeSpan since, deadline = _scheduler.Now + s_patience;
+        do
+        {
+            (since, ulong term) = (_scheduler.Now, _world.States.Term);
+            _scheduler.RunUntil(since + s_calm, () => Failed() || _world.States.Term != term);
+            if (since > deadline)
+                _world.Findings.Add("leadership does not settle", $"term {term} began long after the last fault");
+        }
+        while (!Failed() && _scheduler.Now < since + s_calm);
+        return since;
     }
 
     private bool HasSettled()
@@ -250,9 +239,10 @@ internal sealed class ClusterRun
             && member.AppliedIndex == leader.CommittedIndex));
     }
 
-    private static string Describe(SimMember member) => member.Running is { } running
-        ? $"{member.Name}: term {running.RaftTerm}, leader {running.LeaderId:x}, committed {running.CommittedIndex}, applied {running.AppliedIndex}, {running.Damage}"
-        : $"{member.Name}: down";
+    public static string Describe(SimMember member) => member.Running is { } running
+        ? $"{member.Name}: term {running.RaftTerm}, leader {running.LeaderId:x}, "
+            + $"committed {running.CommittedIndex}, applied {running.AppliedIndex}"
+        : $"{member.Name}: down, {member.BootFailure?.Message}";
 
     private bool Check(TimeSpan calmSince)
     {
@@ -268,8 +258,8 @@ internal sealed class ClusterRun
         var values = _world.Log.Revisions.SelectMany(static r => r.Changes.Where(static c => c.Value is not null).Select(c => (r.Revision, c.Value!)));
         foreach ((string promise, string words) in HastyWriteJudge.Judge(_world.HastyWrites, values, _world.Log.MissingUpTo, _world.Freezes))
             findings.Add(promise, words);
-        HashSet<WatchRecord> open = [.. _watchers.Select(static watcher => watcher.Record)];
-        foreach (WatchRecord watch in _world.Watches)
+        HashSet<WatchRecord> open = [.. _watchers.SelectMany(static watcher => watcher.Open)];
+        foreach (WatchRecord watch in _world.Watches.Where(static watch => watch.From > 0))
             new WatchChecker(_world.Log, findings).Check(watch, stoppedEarly || !open.Contains(watch) ? 0 : _world.Log.Last);
         string? problem = new LinearizabilityChecker().Check(_world.History.Calls);
         if (problem == LinearizabilityChecker.GaveUp)

@@ -14,76 +14,76 @@ namespace Etcd.Simulation.Runs;
 /// <param name="Bug">A planted bug, or none.</param>
 internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Load, IReadOnlyList<PlannedFault> Faults, PlantedBug Bug)
 {
-    public const int DefaultMembers = 3, DefaultClients = 4;
+    public const int DefaultClients = 2;
 
     public static readonly TimeSpan DefaultLoad = TimeSpan.FromSeconds(40);
 
-    /// <summary>The full run of a seed.</summary>
-    public static RunPlan For(ulong seed, int members, int clients, TimeSpan load, PlantedBug bug)
+    /// <summary>The run of a seed. A planted bug changes nothing in its plan.</summary>
+    /// <param name="members">Null draws one to five.</param>
+    public static RunPlan For(
+        ulong seed, int? members = null, int clients = DefaultClients, TimeSpan? load = null, PlantedBug bug = PlantedBug.None)
     {
-        var plan = new RunPlan(seed, members, clients, load, [], bug);
+        members ??= SimRandom.For(seed, "members").OneOf(1, 2, 3, 3, 3, 3, 4, 5);
+        var plan = new RunPlan(seed, members.Value, clients, load ?? DefaultLoad, [], bug);
         return plan with { Faults = FaultPlan.Draw(plan) };
     }
 
-    /// <summary>Every seventh seed is managed, archives, encrypts, audits, damages files, grows and is rebuilt, all at once.</summary>
-    public bool HasEverything => Bug == PlantedBug.None && Seed % 7 == 5;
+    /// <summary>The features are drawn independently, so they would hardly ever all meet without this.</summary>
+    public bool HasEverything { get; } = Draw(Seed, "everything", percent: 3);
 
-    /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
-    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 || HasEverything : Bug == PlantedBug.ArchiveIgnoresLostRace;
+    public bool Archives => Has("archive", percent: 15);
 
-    /// <summary>Every sixth seed also replaces a site, which then returns.</summary>
-    public bool Forks => Bug == PlantedBug.None && Seed % 6 == 0;
+    public bool Encrypts => Has("encryption", percent: 25);
 
-    /// <summary>Two seeds of five encrypt, and rotate their keys.</summary>
-    public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 || HasEverything : Bug == PlantedBug.OldFilesGoTooEarly;
+    public bool Audits => Has("audit", percent: 10);
 
-    /// <summary>Another third writes audit logs.</summary>
-    public bool Audits => (Bug == PlantedBug.None && Seed % 3 == 1) || HasEverything;
+    public bool UsesV2 => Has("v2", percent: 20);
 
-    /// <summary>Every fourth seed damages files. A repair needs a quorum of other members.</summary>
-    public bool DamagesFiles => Members >= 3 && (Seed % 4 == 2 || HasEverything);
+    public bool ChangesUsers => Has("users", percent: 25);
 
-    /// <summary>In another seventh the cluster starts with one member, and the others join as learners.</summary>
-    public bool Grows => IsManaged || (Bug == PlantedBug.None ? Seed % 7 == 1 : Bug == PlantedBug.ReadsAloneDuringPromotion);
+    /// <summary>A repair needs a quorum of other members.</summary>
+    public bool DamagesFiles => Members >= 3 && Has("damage", percent: 15);
 
-    /// <summary>In a third seventh <c>etcd init</c> makes the cluster: members join, and renew and rotate certificates.</summary>
-    public bool IsManaged => Bug == PlantedBug.None ? Seed % 7 == 6 || HasEverything : Bug == PlantedBug.RotationDoesNotWaitForClients;
+    /// <summary><c>etcd init</c> makes the cluster: members join, and renew and rotate certificates.</summary>
+    public bool IsManaged => Has("managed cluster", percent: 4);
 
-    /// <summary>In every fourth seed, and in a managed cluster, the leader promotes learners by itself.</summary>
-    public bool PromotesLearners => IsManaged || (Bug == PlantedBug.None && Seed % 4 == 2);
+    /// <summary>The cluster starts with one member, and the others join as learners.</summary>
+    public bool Grows => IsManaged || Has("growth", percent: 20);
 
-    /// <summary>In a third of the seeds the leader also changes every second or two.</summary>
-    public bool ChangesLeaders => Members >= 3 && (Bug == PlantedBug.None ? Seed % 3 == 2 : Bug >= PlantedBug.ProposesAgainAtElection);
+    public bool PromotesLearners => IsManaged || Has("autopilot", percent: 25);
 
-    /// <summary>In two seeds of five, one member after the other has a slow disk, slow links or too little CPU.</summary>
-    public bool HasSickMembers => Members >= 3 && (Bug == PlantedBug.None
-        ? Seed % 5 is 2 or 3
-        : Bug is PlantedBug.DatabaseAheadOfLog or PlantedBug.DatabaseTrustsIndexOfLog
-            or PlantedBug.AcknowledgesBeforeSync or PlantedBug.CampaignsBeforeSync);
+    public bool HasPriorities => Has("priorities", percent: 20);
 
-    /// <summary>Off in a quarter of the other seeds. Only then must a member that has crashed still have all that it has shown.</summary>
-    public bool ServesAheadOfDisk => HasSickMembers || (Bug == PlantedBug.None
-        ? !SimRandom.For(Seed, "ahead of the disk").Chance(2500)
-        : Bug is not (PlantedBug.LocalReadAfterCrash or PlantedBug.IndexAheadOfEffects));
+    /// <summary>Each start of a member may be one of Go's etcd, which neither repairs nor is managed.</summary>
+    public bool MixesWithGo => !IsManaged && !DamagesFiles && Has("mixing", percent: 30);
 
-    /// <summary>In half of the seeds with sick members, each machine has a priority from -1 to 1.</summary>
-    public bool HasPriorities => HasSickMembers && Seed % 2 == 0;
+    /// <summary>The turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
+    public bool CarriesSteps => Has("carrying", percent: 50);
 
-    /// <summary>In half of the seeds that neither repair nor are managed, each start of a member may be one of Go's etcd.</summary>
-    public bool MixesWithGo => Bug == PlantedBug.None
-        ? !IsManaged && !DamagesFiles && SimRandom.For(Seed, "mixing").Chance(5000)
-        : Bug >= PlantedBug.ProposesAgainAfterGoLeader;
+    /// <inheritdoc cref="Preemption"/>
+    public bool Preempts { get; } = Draw(Seed, "preemption", percent: 50);
 
-    /// <summary>In half of the seeds the turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
-    public bool CarriesSteps => Bug == PlantedBug.None && SimRandom.For(Seed, "carrying").Chance(5000);
+    /// <summary>All starts of all members have the same settings. Otherwise each draws its own.</summary>
+    public bool SharesSettings => Draw(Seed, "shared settings", percent: 30);
 
-    /// <summary>With everything on, and in another seventh, the cluster is lost at the end, rebuilt, and runs on.</summary>
+    /// <summary>In the end all disks are slow for a while.</summary>
+    public bool ChecksLeadership => !HasPriorities && Draw(Seed, "leadership", percent: 15);
+
+    /// <summary>A <see cref="Forking.ForkRun"/> follows.</summary>
+    public bool Forks => Draw(Seed, "fork", percent: 3);
+
+    /// <summary>A <see cref="LeaderChangeRun"/> follows.</summary>
+    public bool ChangesLeaders => Draw(Seed, "leader changes", percent: 5);
+
+    /// <summary>A <see cref="RestoreRun"/> follows.</summary>
+    public bool RestoresSnapshots => Members > 1 && Draw(Seed, "restores", percent: 10);
+
+    /// <summary>The cluster may be lost at the end, be rebuilt, and run on.</summary>
     public RebuildKind Rebuild =>
-        Bug == PlantedBug.RecoveryTakesAnySurvivor ? RebuildKind.Recover
-        : Bug != PlantedBug.None || (Seed % 7 != 3 && !HasEverything) ? RebuildKind.None
-        : HasEverything && SimRandom.For(Seed, "worst night").Chance(5000) ? RebuildKind.InitFrom
-        : SimRandom.For(Seed, "way of rebuilding").Pick<RebuildKind>(
-            [RebuildKind.Recover, RebuildKind.ForceNewCluster, Archives ? RebuildKind.Restore : RebuildKind.Recover]);
+        !Has("disaster", percent: 10) ? RebuildKind.None
+        : HasEverything && Draw(Seed, "worst night", percent: 50) ? RebuildKind.InitFrom
+        : SimRandom.For(Seed, "way of rebuilding").OneOf(
+            RebuildKind.Recover, RebuildKind.ForceNewCluster, Archives ? RebuildKind.Restore : RebuildKind.Recover);
 
     /// <summary>The command that repeats this run.</summary>
     public string Command
@@ -95,4 +95,8 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
             return $"./dev sim --seed {Seed} --members {Members} --clients {Clients} --seconds {Load.TotalSeconds:0}{faults}{bug}";
         }
     }
+
+    private static bool Draw(ulong seed, string feature, int percent) => SimRandom.For(seed, $"has {feature}").Below(100) < percent;
+
+    private bool Has(string feature, int percent) => HasEverything || Draw(Seed, feature, percent);
 }

@@ -13,7 +13,7 @@ internal sealed record RunResult(
     ulong TraceHash,
     TimeSpan Time,
     long Turns,
-    int Calls,
+    IReadOnlyDictionary<string, int> Calls,
     long Revisions,
     int HashesCompared,
     IReadOnlyDictionary<FaultKind, int> Faults,
@@ -27,10 +27,14 @@ internal sealed record RunResult(
         TraceHash ^ ulong.RotateLeft(rebuilt.TraceHash, 1),
         Time + rebuilt.Time,
         Turns + rebuilt.Turns,
-        Calls + rebuilt.Calls,
+        Add(Calls, rebuilt.Calls),
         Revisions + rebuilt.Revisions,
         HashesCompared + rebuilt.HashesCompared,
-        Faults.Concat(rebuilt.Faults).AggregateBy(static each => each.Key, 0, static (sum, each) => sum + each.Value).ToDictionary(),
+        Add(Faults, rebuilt.Faults),
         [.. Reached, .. rebuilt.Reached],
         Undecided || rebuilt.Undecided);
+
+    private static Dictionary<T, int> Add<T>(IReadOnlyDictionary<T, int> one, IReadOnlyDictionary<T, int> other)
+        where T : notnull =>
+            one.Concat(other).AggregateBy(static each => each.Key, 0, static (sum, each) => sum + each.Value).ToDictionary();
 }

@@ -5,6 +5,7 @@ using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Faults;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Scheduling;
@@ -34,7 +35,9 @@ internal sealed class World
         Audit = plan.Audits ? new AuditChecker(Findings) : null;
         Hashes = new HashChecker(Findings);
         _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
-        _world = NewClientProcess("world");
+        _world = new SimProcess(scheduler, "world") { Crashed = failure => Findings.Add("simulator", $"{failure}"), IsOutside = true };
+        States = new StateChecker(this);
+        Faults = new FaultInjector(this);
         Replacer = new MemberReplacer(this);
         Managed = plan.IsManaged ? new ManagedCluster(this) : null;
     }
@@ -55,10 +58,17 @@ internal sealed class World
     /// <summary>Null unless <c>etcd init</c> has made the cluster.</summary>
     public ManagedCluster? Managed { get; }
 
-    /// <summary>Of the clients' writes. A managed cluster has authentication on.</summary>
-    public Identity Caller => Plan.IsManaged ? Identity.Server with { AuthRevision = long.MaxValue } : Identity.None;
+    /// <summary>Of the writes that do not pass the API.</summary>
+    public Identity Caller => Plan.IsManaged || Plan.ChangesUsers ? Identity.Server with { AuthRevision = long.MaxValue } : Identity.None;
 
     public Findings Findings { get; }
+
+    public StateChecker States { get; }
+
+    public FaultInjector Faults { get; }
+
+    /// <summary>How often each method of the API has reached a member.</summary>
+    public Dictionary<string, int> Calls { get; } = [];
 
     public ClientNetwork ClientNetwork { get; }
 
@@ -74,7 +84,7 @@ internal sealed class World
 
     public List<HastyWrite> HastyWrites { get; } = [];
 
-    /// <summary>When some member's process was stopped.</summary>
+    /// <summary>When some member's process was stopped, or its messages were held.</summary>
     public List<(TimeSpan From, TimeSpan To)> Freezes { get; } = [];
 
     public HashChecker Hashes { get; }
@@ -84,11 +94,9 @@ internal sealed class World
 
     public List<SimMember> Members { get; } = [];
 
-    public List<Chronicler> Chroniclers { get; } = [];
-
     public MemberReplacer Replacer { get; }
 
-    /// <summary>What every member is set up like; names and addresses come on top.</summary>
+    /// <summary>What all members have in common. Names, addresses and drawn settings come on top.</summary>
     public MemberOptions? Settings { get; set; }
 
     /// <summary>Null if the members do not archive.</summary>
@@ -101,9 +109,6 @@ internal sealed class World
     public List<string> Reached { get; } = [];
 
     public bool LoadIsOver { get; set; }
-
-    /// <summary>Highest revision at which anybody asked for a compaction.</summary>
-    public long HighestCompaction { get; set; }
 
     public SimProcess NewClientProcess(string name) =>
         new(Scheduler, name) { Crashed = exception => Findings.Add("simulator", $"{name}: {exception}") };
@@ -150,7 +155,7 @@ internal sealed class World
     /// <summary>Number of the machine that is added next.</summary>
     public int NextMachine => _machines;
 
-    /// <summary>Adds a machine and a chronicler for it.</summary>
+    /// <summary>Adds a machine that does not run yet.</summary>
     public SimMember Add(bool joins = false, string initialCluster = "") => Add(_machines++, joins, initialCluster, old: null);
 
     /// <summary>Adds a machine of <see cref="Former"/>, with its disk and its clock.</summary>
@@ -163,11 +168,13 @@ internal sealed class World
     {
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { PeerUrls = [UrlOf(number)], Archive = options.Archive with { Store = Bucket?.For(number) } };
-        options.LeaderPriority = Plan.HasPriorities ? SimRandom.For(Plan.Seed, $"priority {number}").Below(3) - 1 : 0;
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
         ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
+        var settings = SimRandom.For(seed, $"settings {number}");
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
         {
+            Vary = given => DrawnSettings.ForMember(given, Plan, Plan.SharesSettings ? SimRandom.For(seed, "shared") : settings),
+            ClockSpeed = settings.OneOf(100, 100, 99, 90),
             Reached = Reached,
             KeySources = () => KeySources,
             MayRunGo = Plan.MixesWithGo,
@@ -179,7 +186,9 @@ internal sealed class World
         Managed?.Add(member);
         Members.Add(member);
         member.Started += _feeds.Follow;
-        Chroniclers.Add(new Chronicler(member, Log, Scheduler));
+        member.Witness = new Witness(this, member);
+        if (Former is not null)
+            _ = new Chronicler(member, Log, Scheduler);
         return member;
     }
 

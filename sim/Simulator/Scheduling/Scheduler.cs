@@ -1,12 +1,12 @@
 namespace Etcd.Simulation.Scheduling;
 
 /// <summary>The one thread of a run: gives turns in the order of virtual time, and in an order drawn from the seed where times agree.</summary>
-/// <remarks>A turn runs to its end; virtual time stands still meanwhile. Whatever would run later in a real process (a loop that was
-/// woken, a timer, a message, the rest of an async method) is another turn. Only what a <see cref="SimCarrier"/> keeps
+/// <remarks>Virtual time stands still during a turn, except in a <see cref="Preemption"/>. Whatever would run later in a real process
+/// (a loop that was woken, a timer, a message, the rest of an async method) is another turn. Only what a <see cref="SimCarrier"/> keeps
 /// follows at once.</remarks>
 internal sealed class Scheduler
 {
-    private readonly PriorityQueue<Turn, (long At, ulong Order)> _turns = new();
+    private readonly PriorityQueue<Turn, Moment> _turns = new();
     private readonly int _thread = Environment.CurrentManagedThreadId;
 
     public Scheduler(ulong seed, Trace trace)
@@ -24,10 +24,17 @@ internal sealed class Scheduler
 
     public long Turns { get; private set; }
 
+    /// <summary>The process that is stopped in the middle of a turn, if any.</summary>
+    public SimProcess? Preempted { get; set; }
+
+    /// <summary>Whether the next turn is due by then, and may end other processes.</summary>
+    public bool IsOutsideNext(TimeSpan end) =>
+        _turns.TryPeek(out Turn next, out Moment due) && due.At <= end.Ticks && next.Process.IsOutside;
+
     public void Add(in Turn turn, TimeSpan delay)
     {
         RequireOwnThread();
-        _turns.Enqueue(turn, ((Now + (delay > TimeSpan.Zero ? delay : TimeSpan.Zero)).Ticks, Chance.Next()));
+        _turns.Enqueue(turn, new Moment((Now + (delay > TimeSpan.Zero ? delay : TimeSpan.Zero)).Ticks, Chance.Next()));
     }
 
     /// <summary>Gives turns until the time has come, or the condition holds, or nothing is left to do.</summary>
@@ -35,9 +42,9 @@ internal sealed class Scheduler
     {
         while (condition is null || !condition())
         {
-            if (!_turns.TryPeek(out _, out (long At, ulong Order) next) || next.At > time.Ticks)
+            if (!_turns.TryPeek(out _, out Moment next) || next.At > time.Ticks)
             {
-                Now = time;
+                Now = time > Now ? time : Now;
                 return;
             }
             RunTurn();
@@ -53,7 +60,7 @@ internal sealed class Scheduler
 
     private void RunTurn()
     {
-        _turns.TryDequeue(out Turn turn, out (long At, ulong Order) key);
+        _turns.TryDequeue(out Turn turn, out Moment key);
         Now = new TimeSpan(key.At);
         SimProcess process = turn.Process;
         if (process.IsDead)
@@ -81,7 +88,8 @@ internal sealed class Scheduler
         SynchronizationContext.SetSynchronizationContext(new TurnContext(process));
         try
         {
-            turn.Run();
+            using (SimProcess.Enter(process))
+                turn.Run();
         }
         catch (Exception exception)
         {
@@ -91,8 +99,13 @@ internal sealed class Scheduler
         {
             SynchronizationContext.SetSynchronizationContext(before);
         }
-        if (!process.IsDead)
+        if (process is { IsDead: false, IsPreempted: false })
             process.AfterTurn?.Invoke();
+    }
+
+    private readonly record struct Moment(long At, ulong Order) : IComparable<Moment>
+    {
+        public int CompareTo(Moment other) => At != other.At ? At.CompareTo(other.At) : Order.CompareTo(other.Order);
     }
 
     private sealed class TurnContext(SimProcess process) : SynchronizationContext

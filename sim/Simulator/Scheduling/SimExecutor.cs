@@ -27,7 +27,7 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
     public IBackgroundJob Start(Action work)
     {
         var job = new SimJob(work);
-        process.Soon("background job", job.Finish);
+        process.Soon("background job", job.Begin);
         return job;
     }
 
@@ -41,6 +41,12 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
         }
     }
 
+    public void StallAny(SimRandom chance, TimeSpan until)
+    {
+        if (_loops.FindAll(static loop => loop.Name != "etcd-raft") is [_, ..] loops)
+            chance.Pick(loops).StalledUntil = until;
+    }
+
     /// <summary>Each turn of the loops whose name ends like this takes so long.</summary>
     public void Slow(string nameEnd, TimeSpan latency)
     {
@@ -50,14 +56,30 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
 
     private sealed class SimJob(Action work) : IBackgroundJob
     {
+        private bool _hasBegun;
+
         public bool IsFinished { get; private set; }
+
+        public void Begin()
+        {
+            if (_hasBegun)
+                return;
+            _hasBegun = true;
+            try
+            {
+                work();
+            }
+            finally
+            {
+                IsFinished = true;
+            }
+        }
 
         public void Finish()
         {
-            if (IsFinished)
-                return;
-            IsFinished = true;
-            work();
+            Begin();
+            if (!IsFinished)
+                Preemption.Block();
         }
     }
 }

@@ -9,6 +9,7 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
     private bool _isWoken;
     private bool _isInStep;
     private bool _hasEnded;
+    private bool _hasMissedTurn;
 
     public string Name => name;
 
@@ -43,6 +44,8 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
 
     public void Stop()
     {
+        if (_isInStep && process.IsPreempted)
+            Preemption.Block();
         if (_isInStep && !_hasEnded)
             throw new InvalidOperationException($"{name} is stopped inside its own step; its thread would wait for itself");
         if (!_hasEnded && _step is not null)
@@ -63,7 +66,8 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
 
     private void Turn()
     {
-        if (_hasEnded)
+        _hasMissedTurn = _isInStep;
+        if (_hasEnded || _isInStep)
             return;
         TimeSpan now = process.Scheduler.Now;
         if (StalledUntil > now)
@@ -103,5 +107,7 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
         {
             _isInStep = false;
         }
+        if (_hasMissedTurn)
+            Plan();
     }
 }

@@ -1,3 +1,5 @@
+using Etcd.Simulation.Cluster;
+
 namespace Etcd.Simulation.Scheduling;
 
 /// <summary>Something that gets turns and can die: one life of a member, a client, the world around them.</summary>
@@ -6,6 +8,10 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
     private static readonly TimeSpan s_shortest = TimeSpan.FromMicroseconds(1);
     private static readonly TimeSpan s_usual = TimeSpan.FromMicroseconds(40);
     private static readonly TimeSpan s_slow = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>Whose code runs on this thread. Null between turns and in checks.</summary>
+    [field: ThreadStatic]
+    public static SimProcess? Current { get; private set; }
 
     public Scheduler Scheduler => scheduler;
 
@@ -26,6 +32,23 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
     /// <summary>Null if every step is a turn of its own.</summary>
     public SimCarrier? Carrier { get; init; }
 
+    /// <summary>Null for a process that is dead, or that is no member of a <see cref="Runs.World"/>.</summary>
+    public Witness? Witness { get => IsDead ? null : field; init; }
+
+    /// <summary>Its turns start and end other processes, so they wait for the end of a preemption.</summary>
+    public bool IsOutside { get; init; }
+
+    public bool IsPreempted => scheduler.Preempted == this;
+
+    public int HeldLocks { get; set; }
+
+    /// <summary>Sets <see cref="Current"/> until the result is disposed.</summary>
+    public static Scope Enter(SimProcess? process)
+    {
+        (SimProcess? outer, Current) = (Current, process);
+        return new Scope(outer);
+    }
+
     public void Die() => IsDead = true;
 
     /// <summary>As soon as the machine gets to it: some microseconds, now and then a few milliseconds.</summary>
@@ -40,6 +63,11 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
         Carrier?.BeginAtSocket();
         run();
     });
+
+    public readonly ref struct Scope(SimProcess? outer)
+    {
+        public void Dispose() => Current = outer;
+    }
 }
 
 /// <param name="What">For the trace.</param>

@@ -30,6 +30,18 @@ internal sealed class SimRandom(ulong seed)
 
     public TimeSpan Between(TimeSpan min, TimeSpan max) => min + new TimeSpan((long)(Next() % (ulong)Math.Max(1, (max - min).Ticks)));
 
+    /// <summary>A number from <paramref name="min"/> to <paramref name="max"/>, with the same chance for each power of two.</summary>
+    public int Magnitude(int min, int max)
+    {
+        int low = min << Below(int.Log2(max / min) + 1);
+        return Between(low, Math.Min(2 * low, max + 1));
+    }
+
+    /// <inheritdoc cref="Magnitude"/>
+    public TimeSpan Milliseconds(int min, int max) => TimeSpan.FromMilliseconds(Magnitude(min, max));
+
+    public T OneOf<T>(params ReadOnlySpan<T> choices) => choices[Below(choices.Length)];
+
     /// <summary>True in so many of 10 000 cases.</summary>
     public bool Chance(int perTenThousand) => Below(10_000) < perTenThousand;
 
@@ -37,7 +49,8 @@ internal sealed class SimRandom(ulong seed)
 
     public T Pick<T>(IReadOnlyList<T> from) => from[Below(from.Count)];
 
-    private static ulong Mix(ulong value)
+    /// <summary>Spreads each bit of the value over the result.</summary>
+    public static ulong Mix(ulong value)
     {
         value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
         value = (value ^ (value >> 27)) * 0x94D049BB133111EB;

@@ -104,7 +104,8 @@ public class RequestValidationTests
     {
         RequestOp local = new() { RequestRange = new RangeRequest { Key = Key("a"), Serializable = true } };
         byte[] serializable = new TxnRequest { Success = { local } }.ToByteArray();
-        byte[] linearizable = new TxnRequest { Success = { local, new RequestOp { RequestTxn = new TxnRequest { Failure = { local } } } } }.ToByteArray();
+        byte[] linearizable =
+            new TxnRequest { Success = { local, new RequestOp { RequestTxn = new TxnRequest { Failure = { local } } } } }.ToByteArray();
         byte[] writing = new TxnRequest
         {
             Success = { new RequestOp { RequestTxn = new TxnRequest { Failure = { new RequestOp { RequestPut = new PutRequest { Key = Key("b") } } } } } },

@@ -1,0 +1,141 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Tokens;
+using Etcd.Simulation.Clock;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Disks;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Etcd.Store;
+using Etcd.Store.Backend;
+using Etcd.Store.Lease;
+using Etcd.Store.Mvcc;
+using Etcd.Store.V2;
+using Etcd.TestKit.Disks;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>Reads a copy of a machine's disk as a power cut would leave it. So a missing sync is found when the member makes its promise,
+/// without waiting for a crash at the right moment.</summary>
+internal sealed class DiskChecker(World world, SimMember machine)
+{
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, $"power cuts of {machine.Number}");
+
+    public void CheckVote(Message vote)
+    {
+        ulong candidate = vote.Type == MessageType.Vote ? vote.From : vote.To;
+        if (ReadSynced() is { State: var state } && (state.Term < vote.Term || (state.Term == vote.Term && state.Vote != candidate)))
+            Fail("vote", $"votes for {candidate:x} in term {vote.Term}, and has saved {state}");
+    }
+
+    public void CheckAcknowledgement(Message response)
+    {
+        // The leader of a later term may have shortened the log since.
+        if (ReadSynced() is { } log && log.State.Term <= response.Term && log.LastIndex < response.Index)
+            Fail("acknowledgement", $"acknowledges entry {response.Index}, and has saved {log.LastIndex}");
+    }
+
+    /// <summary>A member that forgot a change after acting on it would count the wrong quorum.</summary>
+    public void CheckMembershipChange(in Entry change)
+    {
+        if (!MayHave(change))
+            Fail("membership change", $"applies entry {change.Index}, which it has not saved");
+    }
+
+    /// <returns>Also true if an injected fault keeps the log from being read.</returns>
+    public bool MayHave(in Entry entry) => ReadSynced()?.Has(entry.Index, entry.Term) ?? true;
+
+    /// <summary>A killed process leaves writes that only the page cache has. A start builds on them, so it must sync them.</summary>
+    public void CheckStart() => Read(() =>
+    {
+        CrashDisk synced = machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped);
+        CrashDisk written = machine.Disk.AfterPowerCut(0, UnsyncedFates.Kept);
+        (SavedLog durable, SavedLog found) = (ReadLog(synced), ReadLog(written));
+        if ((durable.LastIndex, durable.State) != (found.LastIndex, found.State))
+            Fail("start", $"builds on {found.LastIndex} and {found.State}, and has synced {durable.LastIndex} and {durable.State}");
+        string database = machine.Options.DatabasePath;
+        if (StoredPosition.Read(synced, database).Index != StoredPosition.Read(written, database).Index)
+            Fail("start", "builds on a commit of its database that is not synced");
+        return durable;
+    });
+
+    /// <summary>The log must have its snapshot and all that the database has applied, and the database the state of its index.</summary>
+    public void CheckPowerCut()
+    {
+        if (machine.Running is null)
+            return;
+        Read(() =>
+        {
+            CrashDisk disk = PowerCut.Of(machine.Disk, machine.Options.LogDirectory, _chance);
+            disk.CapacityBytes = long.MaxValue;
+            SavedLog log = ReadLog(disk);
+            var snapshots = new SnapshotDirectory(disk, machine.Options.SnapDirectory) { Keys = machine.Keys };
+            if (log.Start.Index > 0 && snapshots.LoadNewest([log.Start]).Snapshot is null)
+                Fail("snapshot", $"has a record of snapshot {log.Start.Index}, and not its file");
+            bool isReplaced = StoredPosition.Read(disk, machine.Options.DatabasePath).Index < log.Start.Index;
+            (ulong index, ulong term) =
+                CheckDatabase(disk, isReplaced ? snapshots.DatabasePath(log.Start.Index) : machine.Options.DatabasePath);
+            if (index < log.Start.Index || !log.Has(index, term))
+                Fail("database and log", $"has a database at {index} of term {term}, and a log from {log.Start.Index} to {log.LastIndex}");
+            return log;
+        });
+    }
+
+    private (ulong Index, ulong Term) CheckDatabase(CrashDisk disk, string path)
+    {
+        var clock = new StoppedClock(world.TimeOfDay);
+        using var backend = BatchingBackend.Open(disk, path, new BackendOptions { Keys = machine.Keys }, clock);
+        var tokens = TokenProvider.Open("simple", TimeSpan.FromMinutes(1), clock, Logger.None);
+        var rooms = StoreRooms.Open(backend, new V2Store(), new LessorOptions(), new MvccOptions(), tokens, bcryptCost: 4, maxLearners: 1);
+        backend.Abandon();
+        if (backend.File.Database.Check() is [var fault, ..])
+            Fail("pages", $"has a database with this fault: {fault}");
+        using (rooms.Mvcc)
+            world.States.CompareDatabase($"the disk of {machine.Name}", rooms, backend.ConsistentIndex);
+        return (backend.ConsistentIndex, backend.ConsistentTerm);
+    }
+
+    private SavedLog? ReadSynced() => Read(() => ReadLog(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped)));
+
+    private SavedLog ReadLog(CrashDisk disk)
+    {
+        string folder = machine.Options.LogDirectory;
+        WalSnapshot start = WalReader.NewestSnapshots(disk, folder, static (damage, _) => throw damage)[^1];
+        WalContents contents = WalReader.Read(disk, folder, start, machine.Keys);
+        return new SavedLog(start, contents.HardState, contents.Entries);
+    }
+
+    private SavedLog? Read(Func<SavedLog> read)
+    {
+        if (machine.WasDamaged || machine.HasWrongData || machine.HasDiskFailed || machine.MemberId == 0)
+            return null;
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Other);
+        try
+        {
+            return read();
+        }
+        catch (KeyException sealedKey) when (sealedKey.Error == KeyError.Unavailable)
+        {
+            return null;
+        }
+        catch (Exception failure)
+        {
+            Fail("unreadable", $"could not read its files: {failure}");
+            return null;
+        }
+    }
+
+    private void Fail(string promise, string words) => world.Findings.Add($"not durable: {promise}", $"{machine.Name} {words}");
+
+    private sealed record SavedLog(WalSnapshot Start, HardState State, IReadOnlyList<Entry> Entries)
+    {
+        public ulong LastIndex => Start.Index + (ulong)Entries.Count;
+
+        public bool Has(ulong index, ulong term) =>
+            index <= Start.Index || (index <= LastIndex && Entries[(int)(index - Start.Index - 1)].Term == term);
+    }
+}

@@ -1,0 +1,177 @@
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Kv;
+using Etcd.Protocol.Raft;
+using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
+using Etcd.Simulation.Clients;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Model;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Etcd.Store;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+using Google.Protobuf;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>One entry has one result. The first member to apply an index must agree with the model, and the entry must be on a quorum's
+/// disks. Everybody who gets there later, by a replay, a snapshot or a repair, must have the same state.</summary>
+/// <remarks>A rebuilt cluster has no model, because its log does not begin with an empty store.</remarks>
+internal sealed class StateChecker(World world)
+{
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "states");
+    private readonly Dictionary<ulong, FirstResult> _results = [];
+    private readonly List<KeySpace> _model = world.Former is null ? [KeySpace.Empty] : [];
+    private bool _mayForgetCheckpoints = world.Former is not null;
+    private int _entriesSinceChange;
+    private ClusterView _formerCluster = ClusterView.Empty;
+
+    /// <summary>The state after each index.</summary>
+    public IReadOnlyList<KeySpace> Model => _model;
+
+    /// <summary>The highest index that any member has shown to its readers.</summary>
+    public ulong PublishedIndex { get; private set; }
+
+    /// <summary>Of the newest entry that any member has applied.</summary>
+    public ulong Term { get; private set; }
+
+    /// <summary>The newest membership that any member has applied.</summary>
+    public ClusterView Cluster { get; private set; } = ClusterView.Empty;
+
+    public void Applied(SimMember machine, StoreRooms rooms, in Entry entry, in ApplyResult result)
+    {
+        var own = new FirstResult(machine.Name, entry, result.Error, StoredState.Of(rooms), ReplayedState.Of(rooms), rooms.Auth.Current);
+        if (_results.TryGetValue(entry.Index, out FirstResult? first))
+        {
+            string? difference = first.Entry.Term != entry.Term || !first.Entry.Data.Span.SequenceEqual(entry.Data.Span) ? "another entry"
+                : first.Error != own.Error ? $"the error {own.Error} instead of {first.Error}"
+                : Differ(first.Stored, own.Stored) ? $"{own.Stored} instead of {first.Stored}"
+                : first.Replayed != own.Replayed ? $"{own.Replayed} instead of {first.Replayed}"
+                : null;
+            if (difference is not null)
+                world.Findings.Add("divergence", $"at index {entry.Index}, {own.By} differs from {first.By}: it has {difference}");
+            return;
+        }
+        _results[entry.Index] = own;
+        _mayForgetCheckpoints |= own.Stored.CheckpointSeconds > 0 && !(rooms.Cluster.Current.Version >= ClusterVersion.V36);
+        if (entry.Term != Term || entry.Type == EntryType.ConfChange)
+            (Term, _entriesSinceChange) = (entry.Term, 0);
+        if (_chance.Below(++_entriesSinceChange) == 0)
+            CheckCommit(machine, entry);
+        if (entry is { Type: EntryType.ConfChange, Term: > 1 })
+            _formerCluster = Cluster;
+        Cluster = rooms.Cluster.Current;
+        if (entry.Index == (ulong)_model.Count && _model.Count > 0)
+            _model.Add(Execute(own, _model[^1]));
+    }
+
+    public void Published(ulong index)
+    {
+        for (int next = (int)PublishedIndex + 1; next <= (int)index && next < _model.Count; next++)
+        {
+            if (_model[next].Revision > _model[next - 1].Revision)
+                world.Log.Add("the model", _model[next].Revision, _model[next].Events, world.Scheduler.Now);
+        }
+        PublishedIndex = Math.Max(PublishedIndex, index);
+    }
+
+    /// <summary>Whether the user has had the right to read the pair at any time since it was written.</summary>
+    public bool MayHaveRead(string user, KeyValue pair) => _results.Values.Any(state =>
+        state.Stored.Revision >= pair.ModRevision
+        && (!state.Auth.Enabled || state.Auth.CheckRead(new Identity(user, state.Auth.Revision), pair.Key.Span, default) is null));
+
+    /// <summary>For a database that was opened without its member.</summary>
+    public void CompareDatabase(string whose, StoreRooms rooms, ulong index)
+    {
+        if (_results.TryGetValue(index, out FirstResult? first) && StoredState.Of(rooms) is var stored && Differ(stored, first.Stored))
+            world.Findings.Add("wrong state", $"at index {index}, {whose} has {stored} instead of {first.Stored}");
+        CompareKeys(whose, rooms, index);
+    }
+
+    /// <summary>Compares the leases, and all keys of the newest, the oldest and one more revision.</summary>
+    public void CompareKeys(string whose, StoreRooms rooms, ulong index)
+    {
+        if (_model.ElementAtOrDefault((int)index) is not { } model)
+            return;
+        long oldest = Math.Max(model.Compacted, 1);
+        foreach (long revision in (long[])[model.Revision, oldest, _chance.Between(oldest, model.Revision + 1)])
+        {
+            if (FindDifference(rooms.Mvcc, revision, model.Past[(int)revision]) is { } difference)
+                Fail($"differs at revision {revision}: {difference}");
+        }
+        if (Math.Max(rooms.Mvcc.CompactedRevision, 1) != oldest)
+            Fail($"is compacted at {rooms.Mvcc.CompactedRevision} instead of {model.Compacted}");
+        if (!rooms.Leases.List().Order().SequenceEqual(model.Leases.Keys))
+            Fail($"has the leases {string.Join(',', rooms.Leases.List())} instead of {string.Join(',', model.Leases.Keys)}");
+        foreach (long id in model.Leases.Keys)
+        {
+            IEnumerable<ByteString> attached = model.Keys.Where(pair => pair.Lease == id).Select(static pair => pair.Key);
+            if (rooms.Leases.KeysOf(id)?.Select(UnsafeByteOperations.UnsafeWrap).ToHashSet().SetEquals(attached) != true)
+                Fail($"has other keys on lease {id}");
+        }
+
+        void Fail(string words) => world.Findings.Add("wrong state", $"at index {index}, {whose} {words}");
+    }
+
+    /// <summary>Before cluster version 3.6, the checkpoints of leases are not stored.</summary>
+    private bool Differ(StoredState one, StoredState other) =>
+        one != (_mayForgetCheckpoints ? other with { CheckpointSeconds = one.CheckpointSeconds } : other);
+
+    private static string? FindDifference(MvccStore store, long revision, KeyValue[] expected)
+    {
+        try
+        {
+            if (store.Range(KvCodec.EncodeRange("\0", "\0", revision, serializable: true), out RangeReply? reply) is { } error)
+                return error.Message;
+            using RangeReply open = reply!;
+            IReadOnlyList<KeyValue> found = KvCodec.ReadRange(open);
+            return found.SequenceEqual(expected) ? null
+                : $"it has {found.Except(expected).FirstOrDefault()}, and lacks {expected.Except(found).FirstOrDefault()}";
+        }
+        catch (Exception failure)
+        {
+            return failure is EtcdException { Error: var error } && error == EtcdError.Stopped ? null : failure.ToString();
+        }
+    }
+
+    private KeySpace Execute(FirstResult first, KeySpace before)
+    {
+        IMessage? request = first.Error is null || Execution.Decides(first.Error) ? ReadRequest(first.Entry) : null;
+        Execution? expected = request is null ? null : new Execution(before, request);
+        KeySpace after = expected?.After ?? before;
+        bool endsAlike = expected is null || (first.Error is null ? expected.Errors.Count == 0 : expected.Errors.Contains(first.Error));
+        if (!endsAlike || after.Revision != first.Stored.Revision)
+        {
+            world.Findings.Add(
+                "wrong result",
+                $"{first.By} ends {request} with \"{first.Error?.Message}\" at {first.Stored.Revision}, not with {expected}");
+        }
+        world.Log.Compactions.Add(after.Compacted);
+        return after;
+    }
+
+    private static IMessage? ReadRequest(Entry entry)
+    {
+        if (entry.Type != EntryType.Normal || entry.Data.IsEmpty || RaftRequestFields.Parse(entry.Data.Span).Form != RaftRequestForm.V3)
+            return null;
+        InternalRaftRequest logged = InternalRaftRequest.Parser.ParseFrom(entry.Data.Span);
+        return logged.Put ?? logged.DeleteRange ?? logged.Txn ?? logged.Compaction ?? logged.LeaseGrant ?? (IMessage?)logged.LeaseRevoke;
+    }
+
+    /// <summary>A leader counts by the membership that it has applied, which may be the one before the last change.</summary>
+    private void CheckCommit(SimMember machine, Entry entry)
+    {
+        bool isFounding = entry.Term == 1 || world.Former is not null;
+        if (!isFounding && !HasQuorum(Cluster) && !HasQuorum(_formerCluster))
+            world.Findings.Add("not durable: commit", $"{machine.Name} applies entry {entry.Index}, which no quorum has saved");
+
+        bool HasQuorum(ClusterView cluster) => cluster.Voters
+            .Where(voter => world.Network.At(voter.PeerUrls[0]) is { } at && (at.MemberId != voter.Id || at.Witness!.Disk.MayHave(entry)))
+            .Skip(cluster.Quorum - 1).Any();
+    }
+
+    private sealed record FirstResult(string By, Entry Entry, EtcdError? Error, StoredState Stored, ReplayedState Replayed, AuthView Auth);
+}

@@ -1,0 +1,119 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Api;
+using Etcd.Foundation.Memory;
+using Etcd.Foundation.Metrics;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Http;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcd.Simulation.Checkers;
+using Etcd.Simulation.Clock;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Google.Protobuf;
+
+namespace Etcd.Simulation.Clients;
+
+/// <summary>The process of one client, and its way to the members' API. Every response goes to the <see cref="ResponseChecker"/>.</summary>
+internal sealed class ApiClient(World world, string name)
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+
+    private static readonly X509Certificate2 s_root = MakeRootCertificate();
+
+    private readonly ClientConnection _connection =
+        new() { ClientCertificate = s_root, CertificateNamesUser = true, Accountant = new MemoryAccountant() };
+
+    public SimProcess Process { get; } = world.NewClientProcess(name);
+
+    public SimRandom Chance { get; } = SimRandom.For(world.Plan.Seed, name);
+
+    /// <inheritdoc cref="SimCall.Token"/>
+    public string? Token { get; set; }
+
+    /// <summary>After so many flushes in 10 000 it reads nothing for a while.</summary>
+    public int Slowness { get; set; }
+
+    public void Start(Func<Task> runAsync) => Process.Soon("start", () => _ = ReportFailureAsync(runAsync));
+
+    public Task PauseAsync(TimeSpan time) => world.PauseAsync(Process, time);
+
+    /// <summary>Sends one request. The messages of a stream of responses are merged.</summary>
+    /// <param name="method">Such as <c>KV/Put</c>.</param>
+    /// <param name="target">Null for any member.</param>
+    public Task<CallAnswer<T>> CallAsync<T>(string method, IMessage request, SimMember? target = null, TimeSpan? patience = null)
+        where T : class, IMessage, new()
+    {
+        SimMember machine = target ?? world.PickMember(Chance);
+        TimeSpan limit = patience ?? Patience;
+        return world.ClientNetwork.CarryAsync(Process, machine, _ => ServeAsync<T>(machine, method, request, limit), limit);
+    }
+
+    /// <summary>In the process of a member that runs.</summary>
+    public SimCall Open(SimMember machine, string method, Action<ReadOnlyMemory<byte>> deliver)
+    {
+        (SimProcess server, SimPorts ports) = (machine.Process!, machine.Ports!);
+        using (SimProcess.Enter(null))
+            ports.Api ??= new EtcdApi(machine.Running!, DrawnSettings.ForApi(machine.Chance), new MetricRegistry(), machine.Clock!);
+        world.Calls[method] = world.Calls.GetValueOrDefault(method) + 1;
+        return new SimCall(ports.Api, _connection, method, deliver)
+        {
+            Token = Token,
+            ReadByClientAsync = () =>
+                !world.LoadIsOver && Chance.Chance(Slowness) ? world.PauseAsync(server, Chance.Milliseconds(4, 4000)) : Task.CompletedTask,
+        };
+    }
+
+    private async Task<CallAnswer<T>> ServeAsync<T>(SimMember machine, string method, IMessage request, TimeSpan limit)
+        where T : class, IMessage, new()
+    {
+        if (!machine.Ports!.IsClientPortOpen)
+            return new(CallFate.Refused, null);
+        (var response, SimProcess server) = (new T(), machine.Process!);
+        ulong oldest = ResponseChecker.IsLocal(request) ? machine.Running!.AppliedIndex : world.States.PublishedIndex;
+        using SimCall call = Open(machine, method, message => response.MergeFrom(message.Span));
+        // The server's clock may reach the deadline before the client's.
+        server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
+        call.Send(request);
+        call.Send(null);
+        GrpcStatus status = await call.RunAsync();
+        EtcdError? error = status.IsOk ? null : new EtcdError(status.Code, status.Message);
+        IMessage? whole = error is not null ? null : response is RangeStreamResponse merged ? merged.RangeResponse : response;
+        if (world.Scheduler.Trace.HasText)
+            world.Note(server, $"{name}: {method} {request} → {whole}{error?.Message}");
+        bool isJudged = !server.IsDead && response switch
+        {
+            RangeStreamResponse => error != EtcdError.Compacted, // A compaction may overtake the stream.
+            LeaseTimeToLiveResponse or LeaseLeasesResponse => !world.Plan.Preempts, // As in Go, these may show half of an entry.
+            _ => true,
+        };
+        if (isJudged && ResponseChecker.Judge(world.States.Model, (int)oldest, request, whole, error) is { } wrong)
+            world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
+        if (error == EtcdError.DatabaseDamaged && !machine.WasDamaged && !server.IsDead)
+            world.Findings.Add("repair without a cause", $"{machine.Name}: {method} {request}: {error.Message}");
+        return new(ClientNetwork.FateOf(error), error is null ? response : null, error);
+    }
+
+    private async Task ReportFailureAsync(Func<Task> runAsync)
+    {
+        try
+        {
+            await runAsync();
+        }
+        catch (Exception failure)
+        {
+            Process.Crashed(failure);
+        }
+    }
+
+    private static X509Certificate2 MakeRootCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=root", key, HashAlgorithmName.SHA256);
+        return request.Create(
+            request.SubjectName, X509SignatureGenerator.CreateForECDsa(key), SimClock.Start, SimClock.Start.AddYears(1), [1]);
+    }
+}

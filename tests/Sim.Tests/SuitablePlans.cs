@@ -1,0 +1,31 @@
+using Etcd.Simulation.Faults;
+using Etcd.Simulation.Mutations;
+using Etcd.Simulation.Rebuilding;
+using Etcd.Simulation.Runs;
+
+namespace Etcd.Simulation.Tests;
+
+/// <summary>Saves the tests' time by skipping ordinary seeds that lack what a planted bug needs.</summary>
+internal static class SuitablePlans
+{
+    public static bool MayReachItsBug(RunPlan plan) => plan.Bug switch
+    {
+        PlantedBug.StaleReadAfterStart => plan.Members == 1,
+        PlantedBug.OldFilesGoTooEarly or PlantedBug.DefragmentationWithoutSync => plan.Encrypts,
+        _ when plan.Members == 1 => false,
+        PlantedBug.ArchiveIgnoresLostRace => plan.Archives,
+        PlantedBug.MembersAreNotCompared => plan.RestoresSnapshots,
+        PlantedBug.TransferWithoutEvidence => plan.ChecksLeadership,
+        PlantedBug.ReadsAloneDuringPromotion => plan.Grows,
+        PlantedBug.RotationDoesNotWaitForClients => plan.IsManaged,
+        PlantedBug.RecoveryTakesAnySurvivor => plan is { Rebuild: RebuildKind.Recover, Members: >= 3 },
+        PlantedBug.ProposesAgainAfterGoLeader or PlantedBug.ReadContextReused => plan.MixesWithGo,
+        PlantedBug.ProposesAppliedRequestAgain => Count(plan, FaultKind.MoveLeader) > 40,
+        PlantedBug.ProposesAgainAfterSnapshot => plan.Members > 2 && Count(plan, FaultKind.LostAppends) > 10,
+        PlantedBug.RenewalOvertakesCheckpoint => Count(plan, FaultKind.SlowDisks) > 2,
+        PlantedBug.WipedMemberVotes => plan.Members == 3 && Count(plan, FaultKind.WipedDisk) > 2,
+        _ => true,
+    };
+
+    private static int Count(RunPlan plan, FaultKind kind) => plan.Faults.Count(fault => fault.Kind == kind);
+}

@@ -55,6 +55,7 @@ try_programs() {
   step promises released/check "$steps/bin"
   step cfssl env ETCD_PUBLISHED_PROGRAMS="$steps/bin" ./dev test Cfssl
   step oldest-systems env ETCD_PUBLISHED_PROGRAMS="$steps/bin" ./dev test --long SystemTests
+  step fresh-seeds ./dev sim --minutes 60
   try_on_kubernetes
 }
 

@@ -50,16 +50,17 @@ public static class RequestValidation
         }
     }
 
-    /// <summary>True if no put or delete is anywhere in the (valid) TxnRequest.</summary>
-    public static bool IsReadOnly(ReadOnlySpan<byte> txnRequest) => All(
-        txnRequest,
-        static operation => operation.Kind == RequestOpKind.Txn ? IsReadOnly(operation.Request) : operation.Kind == RequestOpKind.Range);
+    /// <summary>True if no put or delete is anywhere in the TxnRequest.</summary>
+    /// <remarks>Rejected requests are recorded, so it also gets those. One that is nested too deeply counts as a write.</remarks>
+    public static bool IsReadOnly(ReadOnlySpan<byte> txnRequest) =>
+        All(txnRequest, static operation => operation.Kind == RequestOpKind.Range, MaxDepth);
 
-    /// <summary>True if the (valid) TxnRequest has only serializable ranges, so no read barrier is needed.</summary>
+    /// <summary>True if the TxnRequest has only serializable ranges, so no read barrier is needed.</summary>
     /// <remarks>Compat: Go sends a request with a nested transaction through the log, so its result is never stale.</remarks>
     public static bool IsSerializable(ReadOnlySpan<byte> txnRequest) => All(
         txnRequest,
-        static operation => operation.Kind == RequestOpKind.Range && RangeRequestFields.Parse(operation.Request).Serializable);
+        static operation => operation.Kind == RequestOpKind.Range && RangeRequestFields.Parse(operation.Request).Serializable,
+        depthLeft: 0);
 
     private static EtcdError? Guard(ReadOnlySpan<byte> request, Func<ReadOnlySpan<byte>, EtcdError?> check)
     {
@@ -128,17 +129,18 @@ public static class RequestValidation
     }
 
     // True if the test holds for every operation that is not a nested transaction.
-    private static bool All(ReadOnlySpan<byte> request, OperationTest test)
+    private static bool All(ReadOnlySpan<byte> request, OperationTest test, int depthLeft)
     {
         TxnRequestFields txn = TxnRequestFields.Parse(request);
-        return All(txn.Success, test) && All(txn.Failure, test);
+        return All(txn.Success, test, depthLeft) && All(txn.Failure, test, depthLeft);
     }
 
-    private static bool All(RepeatedField operations, OperationTest test)
+    private static bool All(RepeatedField operations, OperationTest test, int depthLeft)
     {
         foreach (ReadOnlySpan<byte> operation in operations)
         {
-            if (!test(RequestOpFields.Parse(operation)))
+            RequestOpFields fields = RequestOpFields.Parse(operation);
+            if (fields.Kind == RequestOpKind.Txn ? depthLeft == 0 || !All(fields.Request, test, depthLeft - 1) : !test(fields))
                 return false;
         }
         return true;

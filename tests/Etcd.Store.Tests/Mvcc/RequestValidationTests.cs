@@ -1,5 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
+using Etcd.Store.Apply;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
@@ -114,6 +116,27 @@ public class RequestValidationTests
         Assert.Equal((true, false), (RequestValidation.IsReadOnly(linearizable), RequestValidation.IsSerializable(linearizable)));
         Assert.False(RequestValidation.IsSerializable(new TxnRequest { Success = { local }, Failure = { Get("b") } }.ToByteArray()));
         Assert.False(RequestValidation.IsReadOnly(writing));
+    }
+
+    /// <summary>These get a request before it is checked, or after it was rejected.</summary>
+    [Fact]
+    public void Transaction_NestedAsDeeplyAsARequestAllows_OverflowsNoStack()
+    {
+        const int SuccessField = 2, NestedField = 4;
+        byte[] buffer = new byte[1_500_000];
+        int start = buffer.Length;
+        for (int level = 0; level < 300_000; level++)
+        {
+            (int field, int bytes) = (level % 2 == 0 ? NestedField : SuccessField, buffer.Length - start);
+            start -= WireWriter.BytesFieldSize(field, bytes) - bytes;
+            new WireWriter(buffer.AsSpan(start)).WriteLength(field, bytes);
+        }
+        byte[] request = buffer[start..];
+
+        Assert.False(RequestValidation.IsReadOnly(request));
+        Assert.False(RequestValidation.IsSerializable(request));
+        Assert.Equal(EtcdError.TooManyOps, RequestValidation.Txn(request, int.MaxValue));
+        Assert.Throws<WireFormatException>(() => RequestCost.Txn(request));
     }
 
     private static RequestOp Get(string key) => new() { RequestRange = new RangeRequest { Key = Key(key) } };

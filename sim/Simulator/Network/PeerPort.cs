@@ -71,7 +71,7 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         UpdatePeer(memberId, peerUrls);
     }
 
-    /// <summary>A member that was only heard from is no peer.</summary>
+    /// <summary>A member that was only heard from is not a peer.</summary>
     public bool HasPeer(ulong memberId, IReadOnlyList<string> peerUrls) =>
         _added.Contains(memberId) && UrlsOf(memberId).SequenceEqual(peerUrls);
 

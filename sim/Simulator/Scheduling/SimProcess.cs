@@ -32,7 +32,7 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
     /// <summary>Null if every step is a turn of its own.</summary>
     public SimCarrier? Carrier { get; init; }
 
-    /// <summary>Null for a process that is dead, or that is no member of a <see cref="Runs.World"/>.</summary>
+    /// <summary>Null for a process that is dead, or that is not a member of a <see cref="Runs.World"/>.</summary>
     public Witness? Witness { get => IsDead ? null : field; init; }
 
     /// <summary>Its turns start and end other processes, so they wait for the end of a preemption.</summary>

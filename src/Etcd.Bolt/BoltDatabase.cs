@@ -105,6 +105,9 @@ public sealed class BoltDatabase : IDisposable
         }
     }
 
+    /// <summary>Every further write fails with <see cref="BoltError.DatabasePoisoned"/>, so a failed commit cannot be repeated.</summary>
+    public bool IsPoisoned => _writer is { IsPoisoned: true };
+
     /// <summary>Starts reading the state of the last commit. Any thread; never waits for the writer.</summary>
     public BoltReadTransaction BeginRead() => new(_views.Enter());
 

@@ -26,7 +26,6 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     private readonly SemaphoreSlim _turn = new(1, 1);
     // Of the commit before the last one, whose meta page is still in the file; unknown before the first commit.
     private ulong? _lastHighWater;
-    private bool _isPoisoned;
     private bool _isClosed;
     private long _freePages;
     private long _pendingPages;
@@ -50,6 +49,8 @@ internal sealed unsafe class DatabaseWriter : IDisposable
 
     public Freelist Freelist => _freelist;
 
+    public bool IsPoisoned { get; private set; }
+
     /// <summary>Free pages at the end of the last write transaction. Any thread.</summary>
     public long FreePageCount => Volatile.Read(ref _freePages);
 
@@ -65,7 +66,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         Enter();
         try
         {
-            if (_isPoisoned)
+            if (IsPoisoned)
                 throw new BoltException(BoltError.DatabasePoisoned);
             Plan.Begin(_views.Current, _views.OlderReaders());
             Volatile.Write(ref _pinnedPages, _freelist.PendingPages);
@@ -146,7 +147,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         Enter();
         try
         {
-            if (_isPoisoned || _lastHighWater is not { } last)
+            if (IsPoisoned || _lastHighWater is not { } last)
                 return false;
             return _file.Cut(Math.Max(Math.Max(last, _views.Current.Meta.HighWater), _views.OlderHighWater()), maxBytes);
         }
@@ -159,7 +160,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     /// <inheritdoc cref="BoltDatabase.EraseFreePages"/>
     public long? EraseFreePages(long offset, long maxBytes) => Between<long?>(view =>
     {
-        if (_isPoisoned)
+        if (IsPoisoned)
             throw new BoltException(BoltError.DatabasePoisoned);
         int pageSize = view.Meta.PageSizeBytes;
         long length = _file.File.Length, end = Math.Min(length, offset + maxBytes);
@@ -186,7 +187,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     /// <summary>Runs something that writes the right content over pages in use, between two write transactions, and syncs.</summary>
     public T WriteInPlace<T>(Func<DatabaseView, T> write) => Between(view =>
     {
-        if (_isPoisoned)
+        if (IsPoisoned)
             throw new BoltException(BoltError.DatabasePoisoned);
         T result = write(view);
         Sync();
@@ -283,7 +284,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         }
         catch
         {
-            _isPoisoned = true; // The file may name a commit whose sums it lacks.
+            IsPoisoned = true; // The file may name a commit whose sums it lacks.
             throw;
         }
     }
@@ -298,7 +299,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         catch
         {
             // It may be on the disk whole. Going on would overwrite pages that it refers to.
-            _isPoisoned = true;
+            IsPoisoned = true;
             throw;
         }
     }
@@ -314,7 +315,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         }
         catch
         {
-            _isPoisoned = true; // Never retried: the kernel may have dropped the pages and would call the next sync a success.
+            IsPoisoned = true; // Never retried: the kernel may have dropped the pages and would call the next sync a success.
             throw;
         }
         return Stopwatch.GetElapsedTime(start);

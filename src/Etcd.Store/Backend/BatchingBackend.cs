@@ -420,7 +420,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             NoteRoom();
             return true;
         }
-        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        catch (IOException full) when (DiskErrors.IsNoSpace(full) && !File.Database.IsPoisoned)
         {
             _pending.Health = BackendHealth.OutOfSpace;
             _options.Observer?.OutOfSpace(full);

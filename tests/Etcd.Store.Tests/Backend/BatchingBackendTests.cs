@@ -142,14 +142,16 @@ public class BatchingBackendTests
         Assert.Equal(40ul, reopened.ConsistentIndex);
     }
 
-    [Fact]
-    public void CommitNow_SyncFails_IsNeverTriedAgain()
+    [Theory]
+    [InlineData(DiskFault.Error)]
+    [InlineData(DiskFault.NoSpace)]
+    public void CommitNow_SyncFails_IsNeverTriedAgain(DiskFault fault)
     {
         CrashDisk disk = NewDisk();
         var observer = new Observer();
         using BatchingBackend backend = Open(disk, Options with { Observer = observer });
         backend.Apply(1, () => backend.AppendRecord(2, "v"));
-        disk.Fault = operation => operation.Kind == DiskOperationKind.Sync ? DiskFault.Error : DiskFault.None;
+        disk.Fault = operation => operation.Kind == DiskOperationKind.Sync ? fault : DiskFault.None;
         Assert.ThrowsAny<IOException>(() => backend.CommitNow());
         Assert.Equal(BackendHealth.Failed, backend.Health);
         disk.Fault = null;

@@ -88,7 +88,6 @@ public sealed class CrashTests
             var workload = new Workload(1);
             Assert.Throws<PowerCutException>(() => workload.Run(disk, Options(true)));
             disk.EndProgram();
-            disk.SyncDirectory("/");
             Workload resumed = workload.Resume(disk, Options(true), at);
             disk.Fault = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.PowerCut : DiskFault.None;
             Assert.Throws<PowerCutException>(() => resumed.Run(disk, Options(true)));

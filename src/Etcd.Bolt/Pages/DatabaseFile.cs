@@ -45,18 +45,15 @@ internal sealed class DatabaseFile : IDisposable
         try
         {
             database.Lock(cancellation);
+            // A killed process may have left its last meta page unsynced. The next commit reuses pages of the state before it.
             if (!options.ReadOnly && database.IsUnfinished())
-            {
                 database.Create();
-                if (!options.NoSync)
-                    files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/");
-            }
             else if (!options.ReadOnly)
-            {
-                // A killed process may have left its last meta page unsynced. The next commit reuses pages of the state before it.
                 database.Sync();
-            }
             database.ReadMeta();
+            // Without a commit the file is new, or its creator may have been killed before it synced the name.
+            if (options is { ReadOnly: false, NoSync: false } && database.Meta.TransactionId <= 1)
+                files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/");
             return database;
         }
         catch

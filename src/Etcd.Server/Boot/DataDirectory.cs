@@ -46,6 +46,7 @@ internal static class DataDirectory
         }
     }
 
+    /// <summary>Also syncs the folders that exist, because a killed process may have left a new or renamed file unsynced.</summary>
     /// <exception cref="BootException">The disk refused.</exception>
     public static void Create(IFileSystem files, MemberOptions options)
     {
@@ -54,6 +55,7 @@ internal static class DataDirectory
             try
             {
                 Create(files, folder);
+                files.SyncDirectory(folder);
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {

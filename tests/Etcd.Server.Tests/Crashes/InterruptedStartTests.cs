@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Etcd.Foundation.Files;
 using Etcd.Server.Tests.Clusters;
+using Etcd.Store.Backend;
 using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
@@ -20,6 +21,24 @@ public sealed class InterruptedStartTests
             database.Write(0, new byte[3 * Environment.SystemPageSize]);
         await using Member member = await LoneMember.StartAsync(disk);
         await Wait.UntilAsync(() => member.IsReady, "it does not serve");
+    }
+
+    /// <summary>A defragmentation and a snapshot from the leader both replace the database by a rename.</summary>
+    [Fact]
+    public async Task Start_AfterAKillRightAfterTheDatabaseWasReplaced_KeepsTheNewFileInAPowerCut()
+    {
+        var disk = new CrashDisk(1);
+        string database = LoneMember.Options.DatabasePath, copy = $"{database}.tmp.1";
+        await using (Member first = await LoneMember.StartAsync(disk))
+            await first.PutSoonAsync("k");
+        disk.Install(copy, disk.ReadAllBytes(database));
+        disk.Rename(copy, database);
+
+        await using (Member second = await LoneMember.StartAsync(disk))
+            await second.PutSoonAsync("k");
+
+        CrashDisk synced = disk.AfterPowerCut(1, UnsyncedFates.Dropped);
+        Assert.Equal(StoredPosition.Read(disk, database).Index, StoredPosition.Read(synced, database).Index);
     }
 
     /// <summary>The only follower needs a snapshot, and the survivor's database is ahead of the commit index in its log.</summary>

@@ -80,6 +80,20 @@ public sealed class HealthTests : IDisposable
         Assert.Equal(6, Assert.Single(_bench.Verify().Gaps).Number("lastIndex"));
     }
 
+    [Fact]
+    public void Start_AfterAKill_SyncsTheLinesThatItContinues_EvenIfItCannotWrite()
+    {
+        _bench.Start();
+        Write(afterSeconds: 0);
+        _bench.Disk.EndProgram();
+        using var next = new Bench { Disk = _bench.Disk, Index = _bench.Index };
+        Fail(DiskOperationKind.Write, Bench.LogPath);
+
+        next.Start();
+
+        Assert.Equal(next.Disk.ReadAllBytes(Bench.LogPath), next.Disk.AfterPowerCut(1, UnsyncedFates.Dropped).ReadAllBytes(Bench.LogPath));
+    }
+
     private void Fail(DiskOperationKind kind, string path) => _bench.Disk.Fault = operation =>
         operation.Kind == kind && operation.Path.StartsWith(path, StringComparison.Ordinal) ? DiskFault.Error : DiskFault.None;
 

@@ -16,7 +16,6 @@ internal sealed class AuditChecker(Findings findings)
     private const string Folder = "/audit";
 
     private readonly List<(ulong MemberId, long Revision, string Key)> _puts = [];
-    private readonly HashSet<SimMember> _damaged = [];
 
     /// <summary>Small files, so that faults meet rotations.</summary>
     public static AuditOptions Options => new() { Path = $"{Folder}/audit.log", MaxBytes = 64 << 10 };
@@ -25,17 +24,10 @@ internal sealed class AuditChecker(Findings findings)
         (response.Succeeded ? request.Then : request.Else).Where(static step => step.Action == KvAction.Put)
             .Select(step => (machine.MemberId, response.Revision, step.Key)));
 
-    /// <summary>If a run's first sync fails, the disk may lose a killed run's last lines. Verification reports that.</summary>
-    public void WriteFailed(SimMember machine)
-    {
-        if (machine.Running?.Audit?.LastCheckpoint is null)
-            _damaged.Add(machine);
-    }
-
     /// <summary>After the calm. A member that was removed may never have started again to complete its log.</summary>
     public void Check(IEnumerable<SimMember> machines)
     {
-        foreach (SimMember machine in machines.Except(_damaged).Where(static m => m is { Running.Audit: not null, HasWrongData: false }))
+        foreach (SimMember machine in machines.Where(static m => m is { Running.Audit: not null, HasWrongData: false }))
         {
             AuditFile[] files = [.. machine.Disk.List(Folder).Select(name => new AuditFile(name, () => Read(machine.Disk, name)))];
             var puts = _puts.Where(put => put.MemberId == machine.MemberId).Select(static put => (put.Revision, put.Key));

@@ -69,8 +69,6 @@ internal sealed class Witness(World world, SimMember machine)
     {
         // Raft's lines have ids and indexes in their text, which would make each one a new event.
         Notice(string.Join(' ', message.Split(' ').Where(static word => !word.AsSpan().ContainsAnyInRange('0', '9'))));
-        if (message.StartsWith("cannot write the audit log", StringComparison.Ordinal))
-            world.Audit?.WriteFailed(machine);
         LogLineChecker.Check(world, machine, message, fields);
     }
 

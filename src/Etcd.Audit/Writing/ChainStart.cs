@@ -15,6 +15,9 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
     /// <exception cref="AuditException">The file holds something else.</exception>
     public static ChainStart Find(AuditedMember member, SigningKey key, StateDirectory state, IFile? file, TimeProvider clock)
     {
+        // The chain continues from the last line, which a killed process may have left unsynced.
+        if (file is { Length: > 0 })
+            file.SyncData();
         AuditLine? saved = state.ReadCheckpoint();
         ChainEnd end = saved is null ? new ChainEnd(default, IsClean: true, IsTorn: false) : ChainEnd.Find(saved, file);
         // After a crash even the first bytes may be garbled.

@@ -32,7 +32,7 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
             return;
         }
         target.AddRemote(Member.MemberId, Member.PeerUrls); // Over HTTP, a header of each request has them.
-        if (target.Member.Receive(message) == MessageRefusal.SenderRemoved)
+        if (target.Member.Receive(message) == MessageRefusal.SenderRemoved && message.From == Member.MemberId)
             Member.RemovedFromCluster($"member {message.To:x}");
     }
 

@@ -440,11 +440,11 @@ internal sealed class SimMember
         }
     }
 
-    /// <summary>Only the archive's last segment may delay a stop. Jobs that the stop cancels need a turn to end.</summary>
+    /// <summary>Only the archive's last segment and a removed member's last messages may delay a stop.</summary>
     private void OnClosed()
     {
         TimeSpan took = _scheduler.Now - (_resignedAt > Process!.PausedUntil ? _resignedAt : Process.PausedUntil);
-        if (_stop!.IsCancellationRequested && Running is { Archive: null } && took > s_longestStop)
+        if (_stop!.IsCancellationRequested && Running is { Archive: null } && !IsBeingRemoved && took > s_longestStop)
             _findings.Add("slow stop", $"{Name} took {took} to stop");
         EndRun();
     }

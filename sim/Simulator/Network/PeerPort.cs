@@ -109,7 +109,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         // The peer room learns the sender from a header. A member that has applied nothing does not know the others yet.
         if (Front is { } sender && !front.IsRemoved(sender.MemberId))
             port.AddRemote(sender.MemberId, sender.PeerUrls);
-        if (front.Receive(MessageCodec.Read(bytes)) == MessageRefusal.SenderRemoved)
+        // A forwarded message names its first sender, so its rejection says nothing about this member.
+        if (front.Receive(MessageCodec.Read(bytes)) == MessageRefusal.SenderRemoved && front.IsRemoved(Front?.MemberId ?? 0))
             process.After(network.Delay(target, self), "told of removal", () => Front?.RemovedFromCluster(target.Name));
     }
 

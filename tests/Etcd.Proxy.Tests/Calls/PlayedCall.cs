@@ -11,7 +11,8 @@ namespace Etcd.Proxy.Tests.Calls;
 internal class PlayedCall<TResponse> : ServerCall
     where TResponse : IMessage<TResponse>
 {
-    private readonly Channel<byte[]> _requests = Channel.CreateUnbounded<byte[]>();
+    // A handler that waits for a request continues inside Send, so the test's next step cannot overtake it.
+    private readonly Channel<byte[]> _requests = Channel.CreateUnbounded<byte[]>(new() { AllowSynchronousContinuations = true });
     private readonly Channel<TResponse> _responses = Channel.CreateUnbounded<TResponse>();
     private readonly CancellationTokenSource _over = new();
     private readonly TaskCompletionSource _mayFlush = new();
@@ -53,7 +54,8 @@ internal class PlayedCall<TResponse> : ServerCall
 
     public override async ValueTask<bool> ReadAsync()
     {
-        _message = await _requests.Reader.ReadAsync(_over.Token);
+        // With a token of its own, the channel would continue on another thread.
+        _message = await _requests.Reader.ReadAsync(CancellationToken.None).AsTask().WaitAsync(_over.Token);
         return true;
     }
 

@@ -35,6 +35,15 @@ internal sealed class WatchChecker(RevisionLog log, Findings findings)
         CheckNothingBetween(watch, last, mustHaveUpTo + 1);
     }
 
+    /// <summary>Called when the event arrives, because a later compaction would excuse a missing pair.</summary>
+    /// <param name="before">All pairs of the revision before the event's.</param>
+    public void CheckPrevious(WatchRecord watch, Event change, KeyValue[] before, bool mayLack)
+    {
+        KeyValue? previous = watch.WithPrevious && change.Kv.Version != 1 ? Array.Find(before, pair => pair.Key == change.Kv.Key) : null;
+        if (!Equals(change.PrevKv, previous) && !(change.PrevKv is null && mayLack))
+            findings.Add("watch: wrong previous value", $"{watch.Watcher} got {change}, and it was {previous}");
+    }
+
     /// <summary>A response without events says that everything up to its revision was sent.</summary>
     private bool CheckProgress(WatchRecord watch, long last, long promised)
     {
@@ -80,15 +89,5 @@ internal sealed class WatchChecker(RevisionLog log, Findings findings)
             string expected = RevisionLog.Words(Expected(watch, logged)), actual = RevisionLog.Words(got);
             findings.Add("watch: torn revision", $"{watch.Watcher} got {actual} of revision {revision}, which is {expected}");
         }
-        foreach (Event e in events.Where(static e => e.PrevKv is not null))
-            CheckPrevious(watch, e);
-    }
-
-    private void CheckPrevious(WatchRecord watch, Event e)
-    {
-        if (!watch.WithPrevious || log.At(e.Kv.Key.ToStringUtf8(), e.Kv.ModRevision - 1) is not { } before)
-            return;
-        if (before.Change.Value != e.PrevKv.Value.ToStringUtf8() || before.Revision != e.PrevKv.ModRevision)
-            findings.Add("watch: wrong previous value", $"{watch.Watcher} got {e.Kv.Key.ToStringUtf8()} at {e.Kv.ModRevision} with {e.PrevKv.Value.ToStringUtf8()} before it, it was {before.Change.Value}");
     }
 }

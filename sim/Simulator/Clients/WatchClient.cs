@@ -148,10 +148,8 @@ internal sealed class WatchClient
         foreach (Event change in response.Events)
         {
             KeyValue[] before = _world.States.Model[^1].Past.ElementAtOrDefault((int)change.Kv.ModRevision - 1) ?? [];
-            KeyValue? previous =
-                watch.WithPrevious && change.Kv.Version != 1 ? Array.Find(before, pair => pair.Key == change.Kv.Key) : null;
             bool mayLack = change.Kv.ModRevision <= Compacted || _stream!.Machine.WasDamaged;
-            Fail("wrong previous value", response, unless: Equals(change.PrevKv, previous) || (change.PrevKv is null && mayLack));
+            new WatchChecker(_world.Log, _world.Findings).CheckPrevious(watch, change, before, mayLack);
         }
         long last = response.Events is [.., var newest] ? newest.Kv.ModRevision : response.Header.Revision;
         Fail("header behind its events", response, unless: response.Header.Revision >= last);

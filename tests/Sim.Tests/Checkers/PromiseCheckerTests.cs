@@ -139,9 +139,8 @@ public sealed class PromiseCheckerTests
     [Fact]
     public void Watch_WrongPreviousValue_IsFound()
     {
-        WatchResponse response = Response(3);
-        response.Events[0].PrevKv = Put("k/a", "0", 2, 1).Kv;
-        Watch(WatchOf([Response(2), response, Response(4), Response(5), Response(6)]));
+        var change = new Event(Put("k/a", "3", 3, 2)) { PrevKv = Put("k/a", "0", 2, 1).Kv };
+        new WatchChecker(_log, _findings).CheckPrevious(WatchOf([]), change, [Put("k/a", "2", 2, 1).Kv], mayLack: true);
         Found("watch: wrong previous value");
     }
 

@@ -16,7 +16,7 @@ internal sealed class MemberReplacer(World world)
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "replacer");
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "membership changes");
     private readonly ApiClient _client = new(world, "replacer");
 
     public bool IsBusy { get; private set; }

@@ -7,7 +7,7 @@ namespace Etcd.Simulation.Faults;
 /// <summary>A member loses its disk at the worst moment: it was part of the quorum for writes that one member lacks, and one that has them is
 /// down.</summary>
 /// <remarks><code>
-/// cut one member off ── writes go on ── wipe the target, kill another, mend the network ── that one returns ── replace the target
+/// cut one member off ── writes go on ── wipe the target, kill another, mend those links ── that one returns ── replace the target
 /// </code></remarks>
 internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
 {
@@ -22,15 +22,20 @@ internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
         SimMember holder = chance.Pick([.. world.Members.Where(member => member != target && member != lagging)]);
         foreach (SimMember other in world.Members.Where(member => member != lagging))
         {
-            world.Network.Cut(lagging, other);
-            world.Network.Cut(other, lagging);
+            Cut(lagging, other);
+            Cut(other, lagging);
         }
         world.At(world.Scheduler.Now + s_lag, "disk wiped", () => Wipe(lagging, holder, down));
     }
 
+    private void Cut(SimMember from, SimMember to)
+    {
+        world.Network.Cut(from, to);
+        world.At(world.Scheduler.Now + s_lag, "the link works again", () => world.Network.Mend(from, to));
+    }
+
     private void Wipe(SimMember lagging, SimMember holder, TimeSpan down)
     {
-        world.Network.MendAll();
         if (!world.CanLoseADisk(target))
             return;
         target.Wipe();

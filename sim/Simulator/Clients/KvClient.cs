@@ -138,7 +138,7 @@ internal sealed class KvClient(int number, World world)
 
     private async Task ReadPastAsync(SimMember target, bool serializable, long revision)
     {
-        RangeRequest request = RangeRequest.Parser.ParseFrom(KvCodec.EncodeRange("k/", "k0", revision, serializable));
+        RangeRequest request = KvCodec.Range("k/", "k0", revision, serializable);
         if ((await _client.CallAsync<RangeResponse>("KV/Range", request, target)).Value is not { Header.Revision: var current } read)
             return;
         world.History.Add(

@@ -19,13 +19,11 @@ internal static class KvCodec
         return txn;
     }
 
-    public static byte[] EncodeRange(string key, string? rangeEnd, long revision, bool serializable)
-    {
-        var range = new RangeRequest { Key = Bytes(key), Revision = revision, Serializable = serializable };
-        if (rangeEnd is not null)
-            range.RangeEnd = Bytes(rangeEnd);
-        return range.ToByteArray();
-    }
+    public static RangeRequest Range(string key, string? rangeEnd, long revision, bool serializable) =>
+        new() { Key = Bytes(key), RangeEnd = Bytes(rangeEnd ?? ""), Revision = revision, Serializable = serializable };
+
+    public static byte[] EncodeRange(string key, string? rangeEnd, long revision, bool serializable) =>
+        Range(key, rangeEnd, revision, serializable).ToByteArray();
 
     public static KvResponse Decode(TxnResponse txn) => new(txn.Succeeded, [.. txn.Responses.Select(Reply)], txn.Header.Revision);
 

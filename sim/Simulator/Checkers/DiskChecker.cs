@@ -111,7 +111,7 @@ internal sealed class DiskChecker(World world, SimMember machine)
 
     private SavedLog? Read(Func<SavedLog> read)
     {
-        if (machine.WasDamaged || machine.HasWrongData || machine.HasDiskFailed || machine.MemberId == 0)
+        if (machine.WasDamaged || machine.HasWrongData || machine.Drive.HasFailed || machine.MemberId == 0)
             return null;
         using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Other);
         try

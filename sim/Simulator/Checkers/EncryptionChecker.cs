@@ -85,7 +85,7 @@ internal sealed class EncryptionChecker(World world)
     /// <summary>A member that says that it is done has no file with a former key.</summary>
     private void CheckKeysOfFiles()
     {
-        foreach (SimMember member in Wanted.Where(each => IsDone(each) && !each.WasDamaged && !each.HasDiskFailed && !_source.IsSealed))
+        foreach (SimMember member in Wanted.Where(each => IsDone(each) && !each.WasDamaged && !each.Drive.HasFailed && !_source.IsSealed))
         {
             string snap = member.Options.SnapDirectory;
             Require(member.Options.DatabasePath, member.Running!.Rooms.Backend.Key);

@@ -23,7 +23,7 @@ internal sealed class LeadershipChecker(World world)
     public void Check()
     {
         TimeSpan latency = _chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
-        world.Members.ForEach(member => member.SlowDisk(latency));
+        world.Members.ForEach(member => member.Delays.SlowDisk(latency));
         _process.Soon("write", Write);
         world.Scheduler.RunUntil(world.Scheduler.Now + s_settling);
         ulong before = HighestTerm();

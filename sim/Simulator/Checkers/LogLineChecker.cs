@@ -15,7 +15,7 @@ internal static class LogLineChecker
 
     public static void Check(World world, SimMember machine, string message, ReadOnlySpan<LogField> fields)
     {
-        if (machine.WasDamaged || machine.HasWrongData || machine.HasDiskFailed)
+        if (machine.WasDamaged || machine.HasWrongData || machine.Drive.HasFailed)
             return;
         string? check = message.AsSpan().ContainsAny(s_repair) ? "repair without a cause"
             : message.StartsWith("background work failed", StringComparison.Ordinal) ? "job failed without a cause"

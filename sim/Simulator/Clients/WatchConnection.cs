@@ -53,7 +53,7 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
             using (call)
                 await call.RunAsync();
         }
-        catch (Exception failure) when (IsServed && !machine.HasDiskFailed)
+        catch (Exception failure) when (IsServed && !machine.Drive.HasFailed)
         {
             world.Findings.Add("call failed", $"{machine.Name}: {failure}");
         }

@@ -1,4 +1,3 @@
-using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -8,7 +7,6 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
-using Etcd.Server.Repairing;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Disks;
@@ -33,21 +31,16 @@ internal sealed class SimMember
     private readonly VirtualNetwork _network;
     private readonly SimProcess _machine;
     private readonly SimRandom _keyChance;
-    private CrashDisk _disk;
-    private SimExecutor? _executor;
     private SimClock? _clock;
     private CancellationTokenSource? _stop;
     private TimeSpan _resignedAt;
     private bool _bootIsPlanned;
-    private bool _diskWasFaulty;
     private bool _hasStarted;
 
     /// <summary>The last run got as far as its peer port.</summary>
     private bool _hasOpened;
-    private bool _diskIsFine;
     private bool _servesAhead;
     private int _lives;
-    private TimeSpan _diskLatency;
 
     public SimMember(Scheduler scheduler, VirtualNetwork network, int number, MemberOptions options, Findings findings, ulong seed)
     {
@@ -57,12 +50,13 @@ internal sealed class SimMember
         Chance = SimRandom.For(seed, $"machine {number}");
         _keyChance = SimRandom.For(seed, $"keys of machine {number}");
         Skew = TimeSpan.FromMilliseconds(Chance.Between(-3000, 3000));
-        _disk = NewDisk(new CrashDisk((int)Chance.Next()));
+        Drive = new Drive(Chance);
         _machine = new SimProcess(scheduler, $"machine{number}")
         {
             Crashed = exception => findings.Add("simulator", exception.ToString()),
             IsOutside = true,
         };
+        Delays = new MachineDelays(this, scheduler, _machine);
     }
 
     /// <inheritdoc cref="World.Reached"/>
@@ -74,7 +68,14 @@ internal sealed class SimMember
 
     public SimRandom Chance { get; }
 
-    public CrashDisk Disk => _disk;
+    public Drive Drive { get; }
+
+    public CrashDisk Disk => Drive.Files;
+
+    public MachineDelays Delays { get; }
+
+    /// <summary>Of the current run; null while nothing runs.</summary>
+    public SimExecutor? Executor { get; private set; }
 
     /// <summary>For the next start.</summary>
     public MemberOptions Options => _options;
@@ -94,9 +95,6 @@ internal sealed class SimMember
     /// <summary>The data keys of the last run.</summary>
     public Keyring Keys { get; private set; } = Keyring.None;
 
-    /// <summary>The disk is off, or has failed or been full since the machine was switched on.</summary>
-    public bool HasDiskFailed => _diskWasFaulty || _disk.IsOff;
-
     /// <summary>Each start is one of Go's etcd or of ours, by chance.</summary>
     public bool MayRunGo { get; init; }
 
@@ -114,12 +112,6 @@ internal sealed class SimMember
 
     /// <inheritdoc cref="SimProcess.Carrier"/>
     public SimCarrier? Carrier { get; init; }
-
-    /// <inheritdoc cref="ForgetfulDisk.ReportedFreeBytes"/>
-    public long? ReportedFreeBytes { get; set; }
-
-    /// <summary>Its disk says that it is of a kind that may compress, such as ZFS.</summary>
-    public bool DiskMayCompress { get; set; }
 
     /// <summary>Why the last start failed; null if it did not.</summary>
     public Exception? BootFailure { get; private set; }
@@ -194,14 +186,13 @@ internal sealed class SimMember
     public void Kill()
     {
         EndLife();
-        _disk.EndProgram();
+        Disk.EndProgram();
     }
 
     /// <summary>kill -9 in the middle of a turn, whose rest has no effect.</summary>
     public void KillInTurn()
     {
-        _diskIsFine |= !HasDiskFailed;
-        _disk.CutPower();
+        Drive.SwitchOffForKill();
         SimProcess life = Process!;
         life.Die();
         _machine.After(TimeSpan.Zero, "the process ends", () =>
@@ -215,7 +206,7 @@ internal sealed class SimMember
     public void CutPower()
     {
         EndLife();
-        ReplaceDisk();
+        Drive.LosePower(_options.LogDirectory);
     }
 
     public void Restart()
@@ -224,69 +215,33 @@ internal sealed class SimMember
             Process!.Soon("stop", _stop!.Cancel);
     }
 
-    public void Pause(TimeSpan time)
-    {
-        if (Process is { } process)
-            process.PausedUntil = _scheduler.Now + time;
-    }
-
-    public void StallDisk(TimeSpan time)
-    {
-        _executor?.Stall("-wal", _scheduler.Now + time);
-        _executor?.Stall("-commit", _scheduler.Now + time);
-    }
-
-    public void StallLog(TimeSpan time) => _executor?.Stall("-wal", _scheduler.Now + time);
-
-    /// <summary>For that time, the process stands still for 300 ms in every 400.</summary>
-    public void Starve(TimeSpan time)
-    {
-        TimeSpan period = TimeSpan.FromMilliseconds(400);
-        if (Process is not { } process || process.PausedUntil > _scheduler.Now || time < period)
-            return;
-        Pause(period * 0.75);
-        _machine.After(period, "starved", () => Starve(time - period));
-    }
-
-    public void StallAnyLoop(SimRandom chance, TimeSpan time) => _executor?.StallAny(chance, _scheduler.Now + time);
-
-    public void StallApply(TimeSpan time) => _executor?.Stall("-apply", _scheduler.Now + time);
-
-    /// <summary>Every sync takes so long, also after a restart.</summary>
-    public void SlowDisk(TimeSpan latency)
-    {
-        _diskLatency = latency;
-        _executor?.Slow("-wal", latency);
-        _executor?.Slow("-commit", latency);
-    }
-
     /// <summary>The machine gets an empty disk, and keeps its flags. Unless it is a pod, it also keeps its certificates.</summary>
     public void Wipe()
     {
         EndLife();
-        CrashDisk old = _disk;
-        _disk = NewDisk(new CrashDisk((int)Chance.Next()));
+        CrashDisk old = Disk;
+        Drive.Wipe();
         if (Managed is not null && Pod is null)
-            Copy(old, ManagedMachine.Layout.Root);
+            Drive.Copy(old, ManagedMachine.Layout.Root);
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
 
     /// <summary>Before the first start: the disk gets the files that another machine has at this moment.</summary>
     public void CopyDiskOf(SimMember original)
     {
-        using IDisposable quiet = original.HoldDiskFaults();
-        foreach (string folder in new[] { _options.DataDirectory, ManagedMachine.Layout.Root }.Where(original._disk.DirectoryExists))
-            Copy(original._disk, folder);
+        using IDisposable quiet = original.Drive.HoldFaults();
+        foreach (string folder in new[] { _options.DataDirectory, ManagedMachine.Layout.Root }.Where(original.Disk.DirectoryExists))
+            Drive.Copy(original.Disk, folder);
     }
 
     /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
-    public void TakeOver(SimMember old) => (_disk, Skew, WasDamaged, _hasStarted) = (old._disk, old.Skew, old.WasDamaged, true);
+    public void TakeOver(SimMember old) => (Drive.Files, Skew, WasDamaged, _hasStarted) = (old.Disk, old.Skew, old.WasDamaged, true);
 
     /// <summary><c>etcdutl snapshot restore</c>, before the first start.</summary>
     public void Restore(byte[] database)
     {
         const string Path = "/snapshot.db";
-        using (IFile file = _disk.OpenFile(Path, FileOpenMode.Truncate))
+        using (IFile file = Disk.OpenFile(Path, FileOpenMode.Truncate))
             file.Write(0, database);
         var request = new RestoreRequest
         {
@@ -298,41 +253,14 @@ internal sealed class SimMember
             InitialCluster = _options.InitialCluster,
             InitialClusterToken = _options.InitialClusterToken,
         };
-        new SnapshotRestore(_disk, request, new SimClock(_machine), Logger.None).RunAsync(CancellationToken.None).GetAwaiter().GetResult();
-    }
-
-    /// <summary>The disk operation after so many more fails in this way.</summary>
-    public void FailDisk(int afterOperations, DiskFault fault)
-    {
-        int left = afterOperations;
-        _diskIsFine = false;
-        _disk.Fault = _ =>
-        {
-            if (left-- > 0)
-                return DiskFault.None;
-            _disk.Fault = null;
-            _diskWasFaulty = true;
-            return fault;
-        };
-    }
-
-    /// <summary>Until the result is disposed, the disk does not fail: what happens to it is not the member's doing.</summary>
-    public IDisposable HoldDiskFaults() => new HeldFaults(_disk);
-
-    /// <summary>kill -9 in the middle of the disk operation after so many more.</summary>
-    public void KillInDiskOperation(int afterOperations)
-    {
-        FailDisk(afterOperations, DiskFault.PowerCut);
-        _diskIsFine = true;
+        new SnapshotRestore(Disk, request, new SimClock(_machine), Logger.None).RunAsync(CancellationToken.None).GetAwaiter().GetResult();
     }
 
     /// <summary>Leaves so much free room on the disk; null: enough again.</summary>
     public void LimitDisk(long? freeBytes)
     {
-        _disk.CapacityBytes = freeBytes is { } free ? _disk.UsedBytes + free : long.MaxValue;
-        if (freeBytes is not null)
-            _diskWasFaulty = true;
-        else
+        Drive.Limit(freeBytes);
+        if (freeBytes is null)
             Boot(s_laterBoot); // If it did not start for want of room.
     }
 
@@ -345,12 +273,8 @@ internal sealed class SimMember
     /// <summary>Every fault ends.</summary>
     public void Heal()
     {
-        _disk.Fault = null;
-        _disk.CapacityBytes = long.MaxValue;
-        if (Process is { } process)
-            process.PausedUntil = TimeSpan.Zero;
-        _executor?.Stall("", TimeSpan.Zero);
-        SlowDisk(TimeSpan.Zero);
+        Drive.Heal();
+        Delays.EndAll();
         Boot(TimeSpan.FromMilliseconds(10));
     }
 
@@ -377,10 +301,10 @@ internal sealed class SimMember
         MemberOptions options = Vary(_options with { ForceNewCluster = _options.ForceNewCluster || ForcesNewCluster });
         _servesAhead = options.ServesAheadOfDisk;
         Action<string> used = new LayoutChecker(options, _findings).Check;
-        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used)
+        var files = new ForgetfulDisk(Disk, Managed is null ? used : used + Managed.Used)
         {
-            ReportedFreeBytes = () => ReportedFreeBytes,
-            Compresses = () => DiskMayCompress,
+            ReportedFreeBytes = () => Drive.ReportedFreeBytes,
+            Compresses = () => Drive.MayCompress,
         };
         try
         {
@@ -396,7 +320,7 @@ internal sealed class SimMember
 
     private SimPorts NewPorts(MemberRun run, SimProcess process)
     {
-        (_executor, _hasOpened) = (new SimExecutor(process), false);
+        (Executor, _hasOpened) = (new SimExecutor(process), false);
         return Ports = new SimPorts(run, new PeerPort(_network, this, process), new PeerLine(_network, this, process))
         {
             Complete = Complete,
@@ -409,7 +333,7 @@ internal sealed class SimMember
     private MemberOptions Complete(MemberOptions setup)
     {
         Keys = new Keyring(KeySources(), random: _keyChance.Bytes);
-        setup = setup with { Executor = _executor!, Keys = Keys };
+        setup = setup with { Executor = Executor!, Keys = Keys };
         return AsGo is null ? setup : GoPeer.Restrict(setup);
     }
 
@@ -422,7 +346,7 @@ internal sealed class SimMember
             (HasWrongData, Promises) = (Pod is not null, new PromiseChecker(Name, _findings));
         }
         (_hasStarted, _hasOpened, MemberId, BootFailure) = (true, true, Running.MemberId, null);
-        SlowDisk(_diskLatency);
+        Delays.RunStarted();
         Witness?.Started();
         Started?.Invoke(this);
         _ = CheckPromisesAsync(Running);
@@ -481,8 +405,7 @@ internal sealed class SimMember
     {
         BootFailure = exception;
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
-        if (!_disk.IsOff && !(_diskWasFaulty && IsFromDisk(exception)) && !HasWrongData && !IsExplainedByDamage(exception)
-            && (_hasStarted || !_options.JoinExisting))
+        if (!ExitChecker.MayFailToStart(this, exception) && (_hasStarted || !_options.JoinExisting))
         {
             string cure = exception is BootException { Cure: { } text } ? $"; {text}" : "";
             _findings.Add("boot", $"{Name} does not start: {exception.Message}{cure}");
@@ -491,19 +414,11 @@ internal sealed class SimMember
         EndOfBrokenDisk();
     }
 
-    /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.
-    /// One that was removed gets none.</summary>
-    private bool IsExplainedByDamage(Exception failure) => HasDamage
-        && (failure is LostLogException
-            || (failure is BootException { Cure: var cure }
-                && (cure.Contains("--encryption-key", StringComparison.Ordinal)
-                    || (IsBeingRemoved && cure.Contains("to let it return as a new member", StringComparison.Ordinal)))));
-
     /// <summary>After each turn: has the power failed, or has the member stopped itself?</summary>
     private void LookAfter()
     {
         Witness?.TurnEnded();
-        if (_disk.IsOff)
+        if (Disk.IsOff)
             EndOfBrokenDisk();
         else if (Running is { Stopped.IsCompleted: true } member)
             Stopped(member.Stopped.GetAwaiter().GetResult());
@@ -516,8 +431,8 @@ internal sealed class SimMember
     {
         if (reason is null && _stop!.IsCancellationRequested)
             return;
-        bool hasDiskFailed = _diskWasFaulty && IsFromDisk(reason);
-        bool isExpected = reason is null || (HasDamage && reason is DamageException) || (HasWrongData && reason is BootException);
+        bool hasDiskFailed = Drive.Explains(reason);
+        bool isExpected = ExitChecker.MayStop(this, reason);
         if (!isExpected && !hasDiskFailed)
             _findings.Add("member stopped", $"{Name} stopped: {reason}");
         if (reason is null || (isExpected && !hasDiskFailed))
@@ -526,13 +441,9 @@ internal sealed class SimMember
             EndOfBrokenDisk();
     }
 
-    private static bool IsFromDisk(Exception? failure) =>
-        failure is not (null or Foundation.CorruptException)
-        && (failure is IOException or BoltException { Error: BoltError.DatabasePoisoned } || IsFromDisk(failure.InnerException));
-
     private void OnCrash(Exception exception)
     {
-        if (!_disk.IsOff && !(exception is IOException && _diskWasFaulty))
+        if (!Disk.IsOff && !(exception is IOException && Drive.HasFailed))
             _findings.Add("crash", $"nothing in {Name} caught: {exception}");
         if (Process is { IsPreempted: true } or { IsDead: true })
             KillInTurn();
@@ -540,24 +451,17 @@ internal sealed class SimMember
             EndOfBrokenDisk();
     }
 
-    private void EndOfKilledProcess()
-    {
-        Kill();
-        (_diskIsFine, _diskWasFaulty) = (false, _disk.CapacityBytes != long.MaxValue);
-        Boot(s_supervisorPause);
-    }
-
     /// <summary>The operator switches the machine off and on: a disk that refused a sync may show bytes that it has not.</summary>
     private void EndOfBrokenDisk()
     {
-        if (_disk.IsOff && _diskIsFine)
+        if (Drive.IsOffForKill)
         {
-            EndOfKilledProcess();
+            Kill();
+            Drive.ForgetFaults();
+            Boot(s_supervisorPause);
             return;
         }
-        EndLife();
-        ReplaceDisk();
-        _diskWasFaulty = _disk.CapacityBytes != long.MaxValue;
+        CutPower();
         Boot(s_laterBoot);
     }
 
@@ -572,33 +476,7 @@ internal sealed class SimMember
 
     private void EndRun()
     {
-        (Running, Ports, _executor) = (null, null, null);
+        (Running, Ports, Executor) = (null, null, null);
         Ended?.Invoke(this);
-    }
-
-    private void ReplaceDisk()
-    {
-        _diskIsFine = false;
-        _disk = NewDisk(PowerCut.Of(_disk, _options.LogDirectory, Chance));
-    }
-
-    private void Copy(CrashDisk from, string folder)
-    {
-        _disk.CreateDirectory(folder);
-        _disk.SyncDirectory(Path.GetDirectoryName(folder)!);
-        foreach (string path in from.List(folder).Select(name => Path.Combine(folder, name)))
-        {
-            if (from.DirectoryExists(path))
-                Copy(from, path);
-            else
-                _disk.Install(path, from.ReadAllBytes(path));
-        }
-    }
-
-    private static CrashDisk NewDisk(CrashDisk disk)
-    {
-        disk.CreateDirectory("/data");
-        disk.SyncDirectory("/");
-        return disk;
     }
 }

@@ -105,7 +105,7 @@ internal sealed class Witness(World world, SimMember machine)
             return;
         _published = (member, member.AppliedIndex);
         world.States.Published(member.AppliedIndex);
-        if (member.AppliedIndex == _lastApplied && machine is { HasDamage: false, HasDiskFailed: false } && _chance.Below(++_batches) < 2)
+        if (member.AppliedIndex == _lastApplied && machine is { HasDamage: false, Drive.HasFailed: false } && _chance.Below(++_batches) < 2)
         {
             world.States.CompareKeys(machine.Name, member.Rooms, member.AppliedIndex);
             foreach (StoredMember other in member.Cluster.Current.Members.Where(other => other.Id != member.MemberId))

@@ -73,7 +73,7 @@ internal sealed class FaultInjector(World world)
                 target.Boot(fault.Lasts);
                 break;
             case FaultKind.PowerCutInDiskOperation:
-                target.FailDisk(operations, DiskFault.PowerCut);
+                target.Drive.Fail(operations, DiskFault.PowerCut);
                 break;
             case FaultKind.PowerCutOfAll:
                 foreach (SimMember member in world.Members)
@@ -87,24 +87,24 @@ internal sealed class FaultInjector(World world)
                 target.Boot(fault.Lasts / 4);
                 break;
             case FaultKind.KillInDiskOperation:
-                target.KillInDiskOperation(operations);
+                target.Drive.KillInOperation(operations);
                 break;
             case FaultKind.Restart:
                 target.Restart();
                 break;
             case FaultKind.Pause:
-                target.Pause(fault.Lasts);
+                target.Delays.Pause(fault.Lasts);
                 world.Freezes.Add((world.Scheduler.Now, world.Scheduler.Now + fault.Lasts));
                 break;
             case FaultKind.DiskStall:
-                target.StallDisk(fault.Lasts);
+                target.Delays.StallDisk(fault.Lasts);
                 break;
             case FaultKind.DiskFull:
                 target.LimitDisk(chance.Magnitude(1000, 200_000));
                 world.At(world.Scheduler.Now + fault.Lasts, "disk has room again", () => target.LimitDisk(null));
                 break;
             case FaultKind.DiskError:
-                target.FailDisk(operations, chance.OneOf(DiskFault.Error, DiskFault.NoSpace));
+                target.Drive.Fail(operations, chance.OneOf(DiskFault.Error, DiskFault.NoSpace));
                 break;
             case FaultKind.ClockJump:
                 target.JumpClock(chance.Between(TimeSpan.FromSeconds(-30), TimeSpan.FromSeconds(30)));
@@ -134,24 +134,24 @@ internal sealed class FaultInjector(World world)
                 new DiskWipe(world, target, chance).Begin(fault.Lasts);
                 break;
             case FaultKind.ApplyStall:
-                target.StallApply(fault.Lasts);
+                target.Delays.StallApply(fault.Lasts);
                 break;
             case FaultKind.LostAppends:
                 target.Port?.LosesAppendsUntil = world.Scheduler.Now + fault.Lasts;
                 break;
             case FaultKind.HungLog:
-                target.StallLog(fault.Lasts);
+                target.Delays.StallLog(fault.Lasts);
                 break;
             case FaultKind.SlowDisk:
-                target.SlowDisk(chance.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(600)));
-                world.At(world.Scheduler.Now + fault.Lasts, "disk is fast again", () => target.SlowDisk(TimeSpan.Zero));
+                target.Delays.SlowDisk(chance.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(600)));
+                world.At(world.Scheduler.Now + fault.Lasts, "disk is fast again", () => target.Delays.SlowDisk(TimeSpan.Zero));
                 break;
             case FaultKind.FarMember:
                 world.Network.MoveAway(target, chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(150)));
                 End(fault, () => world.Network.MoveAway(target, TimeSpan.Zero));
                 break;
             case FaultKind.StarvedCpu:
-                target.Starve(fault.Lasts);
+                target.Delays.Starve(fault.Lasts);
                 break;
             case FaultKind.HeldMessages:
                 HoldMessages(target, world.Scheduler.Now + fault.Lasts, chance);
@@ -163,7 +163,7 @@ internal sealed class FaultInjector(World world)
                 world.Replacer.TrySpareLearners();
                 break;
             case FaultKind.LoopStall:
-                target.StallAnyLoop(chance, fault.Lasts);
+                target.Delays.StallAnyLoop(chance, fault.Lasts);
                 break;
             case >= FaultKind.FlippedBit and <= FaultKind.LostFile:
                 break;
@@ -196,7 +196,7 @@ internal sealed class FaultInjector(World world)
         }
     }
 
-    private void SlowDisks(TimeSpan latency) => world.Members.ForEach(member => member.SlowDisk(latency));
+    private void SlowDisks(TimeSpan latency) => world.Members.ForEach(member => member.Delays.SlowDisk(latency));
 
     private void HoldMessages(SimMember target, TimeSpan until, SimRandom chance)
     {

@@ -21,7 +21,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
     {
         if (!world.CanLoseADisk(target))
             return false;
-        using IDisposable quiet = target.HoldDiskFaults();
+        using IDisposable quiet = target.Drive.HoldFaults();
         string path = Choose();
         bool isLog = Path.GetExtension(path) == ".wal";
         // The other files are read only at a start, and an open file is not lost with its name.
@@ -92,7 +92,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
     private void Clean()
     {
         target.HasDamage = false;
-        using IDisposable quiet = target.HoldDiskFaults();
+        using IDisposable quiet = target.Drive.HoldFaults();
         target.Disk.DeleteFile(target.Options.DamagedDatabasePath);
         target.Disk.SyncDirectory(target.Options.MemberDirectory);
     }

@@ -143,7 +143,7 @@ internal sealed class ManagedCluster
         (ulong former, Scheduler scheduler) = (lost.MemberId, _world.Scheduler);
         _world.Members.ForEach(static machine => machine.Heal()); // With syncs as long as an election, no leader may come.
         lost.Wipe();
-        lost.KillInDiskOperation(_chance.Below(150));
+        lost.Drive.KillInOperation(_chance.Below(150));
         lost.Boot(s_pause);
         scheduler.RunUntil(scheduler.Now + s_patience, () => IsBack() || _world.Findings.All.Count > 0);
         lost.Heal();

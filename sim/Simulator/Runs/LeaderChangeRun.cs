@@ -108,7 +108,7 @@ internal sealed class LeaderChangeRun
                 leader.Kill();
                 break;
             case FaultKind.Pause:
-                leader.Pause(TimeSpan.FromSeconds(8));
+                leader.Delays.Pause(TimeSpan.FromSeconds(8));
                 break;
             default:
                 foreach (SimMember other in others)

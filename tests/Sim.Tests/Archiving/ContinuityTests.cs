@@ -91,7 +91,7 @@ public sealed class ContinuityTests
         var cluster = new ArchivingCluster();
         cluster.Write(5);
         SimMember learner = cluster.Join(seconds: 0);
-        learner.Started += static started => started.StallApply(TimeSpan.FromSeconds(90));
+        learner.Started += static started => started.Delays.StallApply(TimeSpan.FromSeconds(90));
         for (int second = 0; second < 120; second++)
         {
             cluster.Write(1);

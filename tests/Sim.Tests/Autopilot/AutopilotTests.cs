@@ -62,7 +62,7 @@ public sealed class AutopilotTests
     {
         Begin(3);
         SimMember learner = AddLearner();
-        learner.Started += machine => machine.StallDisk(TimeSpan.FromSeconds(2 * DeadAfter));
+        learner.Started += machine => machine.Delays.StallDisk(TimeSpan.FromSeconds(2 * DeadAfter));
         learner.Boot(TimeSpan.Zero);
         Run(2 * DeadAfter);
         Assert.Equal((3, 1), Counts);
@@ -131,7 +131,7 @@ public sealed class AutopilotTests
         Run(DeadAfter - 5);
         _network.MendAll();
         Run(5);
-        _machines.ForEach(static machine => machine.Pause(TimeSpan.FromSeconds(5 * DeadAfter)));
+        _machines.ForEach(static machine => machine.Delays.Pause(TimeSpan.FromSeconds(5 * DeadAfter)));
         Run((5 * DeadAfter) + 10);
         Assert.Equal((5, 0), Counts);
     }

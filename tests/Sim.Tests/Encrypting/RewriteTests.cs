@@ -40,7 +40,7 @@ public sealed class RewriteTests
             if (rotates)
                 secrets.SwitchOn();
             IFileSystem before = member.Disk;
-            member.FailDisk(operations, DiskFault.PowerCut);
+            member.Drive.Fail(operations, DiskFault.PowerCut);
             if (rotates)
                 member.Process!.Soon("rotate", () => _ = member.Running!.RotateEncryptionKeyAsync(default));
             else

@@ -129,11 +129,11 @@ public sealed class ClusterRepairTests
         var cluster = new DamagedCluster();
         SimMember hit = cluster.Follower;
         Server.Member running = hit.Running!;
-        (hit.ReportedFreeBytes, hit.DiskMayCompress) = (10_000, diskMayCompress);
+        (hit.Drive.ReportedFreeBytes, hit.Drive.MayCompress) = (10_000, diskMayCompress);
         Damage(hit, "a");
         cluster.Cluster.Idle(10);
         Assert.Same(running, hit.Running);
-        hit.ReportedFreeBytes = null;
+        hit.Drive.ReportedFreeBytes = null;
         cluster.Cluster.Idle(8);
         cluster.AssertAllSound();
     }
@@ -216,7 +216,7 @@ public sealed class ClusterRepairTests
         {
             hit.Kill();
             Damage(hit, "c");
-            hit.FailDisk(operations, TestKit.Disks.DiskFault.PowerCut);
+            hit.Drive.Fail(operations, TestKit.Disks.DiskFault.PowerCut);
             hit.Boot(TimeSpan.FromMilliseconds(200));
             cluster.Cluster.Write(0.3);
             cluster.Cluster.Idle(4);

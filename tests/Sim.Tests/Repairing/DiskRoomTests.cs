@@ -15,12 +15,12 @@ public sealed class DiskRoomTests
         SimMember lone = secrets.Members[0];
         secrets.WriteSecrets();
 
-        lone.ReportedFreeBytes = (lone.Options.WalSegmentBytes / 2) - 1;
+        lone.Drive.ReportedFreeBytes = (lone.Options.WalSegmentBytes / 2) - 1;
         if (restarts)
             secrets.Restart(lone);
 
         Assert.Equal(HealthLevel.Error, LevelOf(lone));
-        lone.ReportedFreeBytes = lone.Options.WalSegmentBytes;
+        lone.Drive.ReportedFreeBytes = lone.Options.WalSegmentBytes;
         Assert.Equal(HealthLevel.Ok, LevelOf(lone));
     }
 

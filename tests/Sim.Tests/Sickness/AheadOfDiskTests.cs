@@ -13,7 +13,7 @@ public sealed class AheadOfDiskTests
     public void Follower_ItsDiskHangs_ServesFarBeyondTheLeadersWindow()
     {
         var cluster = new LoadedCluster();
-        cluster.Followers[0].StallDisk(s_forEver);
+        cluster.Followers[0].Delays.StallDisk(s_forEver);
 
         cluster.Load(seconds: Tier.IsLong ? 60 : 4, rate: 167);
 
@@ -26,7 +26,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster(static (_, options) => options with { ServesAheadOfDisk = false });
         SimMember hung = cluster.Followers[0];
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
 
         cluster.Load(9);
 
@@ -39,7 +39,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster();
         (SimMember hung, SimMember next) = (cluster.Followers[0], cluster.Followers[1]);
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
         cluster.Load(1);
 
         cluster.MoveLeaderTo(next);
@@ -58,7 +58,7 @@ public sealed class AheadOfDiskTests
         const long Budget = 1 << 20;
         var cluster = new LoadedCluster(static (_, options) => options with { LogBudget = static () => Budget, MaxRequestBytes = 1 << 10 });
         SimMember hung = cluster.Followers[0];
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
 
         cluster.Load(seconds: 5, rate: 100);
 
@@ -71,7 +71,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster();
         SimMember hung = cluster.Followers[0];
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
         cluster.AssertQuickAt(hung);
 
         hung.CutPower();
@@ -84,7 +84,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster(beforeBoot: static machine => machine.IsWanted = machine.Number == 0);
         SimMember hung = cluster.Members[0];
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
         foreach (SimMember other in cluster.Members.Skip(1))
         {
             other.IsWanted = true;
@@ -123,7 +123,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster();
         SimMember hung = cluster.Followers[0];
-        hung.StallDisk(s_forEver);
+        hung.Delays.StallDisk(s_forEver);
         cluster.Load(1);
         Task? condition = null;
 
@@ -138,7 +138,7 @@ public sealed class AheadOfDiskTests
     {
         var cluster = new LoadedCluster();
         foreach (SimMember follower in cluster.Followers)
-            follower.StallDisk(TimeSpan.FromSeconds(4));
+            follower.Delays.StallDisk(TimeSpan.FromSeconds(4));
 
         cluster.Load(3);
 
@@ -178,7 +178,7 @@ public sealed class AheadOfDiskTests
         for (int i = 0; i < 50; i++)
             cluster.Call(former);
         cluster.Idle(8);
-        former.StallLog(s_forEver);
+        former.Delays.StallLog(s_forEver);
         cluster.Network.MendAll();
         cluster.Call(others[0]);
         cluster.Idle(6);

@@ -57,7 +57,7 @@ public sealed class CpuLimitTests
     {
         Load(seconds: 5);
         SimMember hung = _cluster.Leader;
-        hung.StallDisk(TimeSpan.FromHours(1));
+        hung.Delays.StallDisk(TimeSpan.FromHours(1));
 
         Load(seconds: 8);
 
@@ -74,7 +74,7 @@ public sealed class CpuLimitTests
                     continue;
                 bool isThrottled = machine == _cluster.Leader && limit.Millicores == Low;
                 _limits[i] = new CpuLimit(limit.Millicores, limit.Periods + 1, limit.ThrottledPeriods + (isThrottled ? 1 : 0));
-                machine.SlowDisk(TimeSpan.FromMilliseconds(isThrottled ? 150 : 0));
+                machine.Delays.SlowDisk(TimeSpan.FromMilliseconds(isThrottled ? 150 : 0));
             }
             _cluster.Load(0.1);
         }

@@ -53,7 +53,7 @@ public sealed class LeaderChoiceTests
         var cluster = new LoadedCluster();
         ulong term = cluster.Term;
         foreach ((SimMember machine, int sync) in cluster.Followers.Prepend(cluster.Leader).Zip([ownMilliseconds, second, third]).ToArray())
-            machine.SlowDisk(TimeSpan.FromMilliseconds(sync));
+            machine.Delays.SlowDisk(TimeSpan.FromMilliseconds(sync));
 
         cluster.Load(30, rate: 5);
 
@@ -68,7 +68,7 @@ public sealed class LeaderChoiceTests
         var cluster = new LoadedCluster(
             (_, options) => options with { ChoosesLeader = choosesLeader, TransfersLeadershipOnSlowDisk = olderSwitch });
         SimMember leader = cluster.Leader;
-        leader.StallDisk(s_forEver);
+        leader.Delays.StallDisk(s_forEver);
 
         cluster.Load(10);
 
@@ -80,7 +80,7 @@ public sealed class LeaderChoiceTests
     {
         var cluster = new LoadedCluster();
         ulong term = cluster.Term;
-        cluster.Leader.StallDisk(TimeSpan.FromSeconds(1));
+        cluster.Leader.Delays.StallDisk(TimeSpan.FromSeconds(1));
 
         cluster.Load(10);
 
@@ -98,7 +98,7 @@ public sealed class LeaderChoiceTests
         {
             SimMember leader = cluster.Leader;
             foreach (SimMember machine in cluster.Members)
-                machine.SlowDisk(machine == leader ? s_slowSync : TimeSpan.Zero);
+                machine.Delays.SlowDisk(machine == leader ? s_slowSync : TimeSpan.Zero);
             cluster.Load(2, rate: 5);
         }
 
@@ -120,7 +120,7 @@ public sealed class LeaderChoiceTests
         cluster.Idle(20);
         Assert.Same(preferred, cluster.Leader);
 
-        preferred.SlowDisk(s_slowSync);
+        preferred.Delays.SlowDisk(s_slowSync);
         cluster.Load(200, rate: 2);
         Assert.Same(middle, cluster.Leader);
     }
@@ -161,16 +161,16 @@ public sealed class LeaderChoiceTests
         switch (sickness)
         {
             case "slow disk":
-                machine.SlowDisk(s_slowSync);
+                machine.Delays.SlowDisk(s_slowSync);
                 break;
             case "hung disk":
-                machine.StallDisk(s_forEver);
+                machine.Delays.StallDisk(s_forEver);
                 break;
             case "far":
                 cluster.Network.MoveAway(machine, TimeSpan.FromMilliseconds(40));
                 break;
             case "starved":
-                machine.Starve(s_forEver);
+                machine.Delays.Starve(s_forEver);
                 break;
             default:
                 cluster.Cut(machine, cluster.Followers[0]);

@@ -11,7 +11,7 @@ public sealed class SlowElectionTests
     {
         var cluster = new LoadedCluster(static (_, options) => options with { ChoosesLeader = false });
         (SimMember leader, SimMember hung) = (cluster.Leader, cluster.Followers[0]);
-        hung.StallDisk(TimeSpan.FromHours(1));
+        hung.Delays.StallDisk(TimeSpan.FromHours(1));
 
         leader.Process!.Soon("move", () => _ = leader.Running!.MoveLeaderAsync(hung.MemberId, default).AsTask());
         cluster.Idle(3);
@@ -29,8 +29,8 @@ public sealed class SlowElectionTests
     {
         var cluster = new LoadedCluster();
         (SimMember lost, SimMember[] survivors) = (cluster.Leader, cluster.Followers);
-        survivors[0].SlowDisk(TimeSpan.FromMilliseconds(firstMilliseconds));
-        survivors[1].SlowDisk(TimeSpan.FromMilliseconds(second));
+        survivors[0].Delays.SlowDisk(TimeSpan.FromMilliseconds(firstMilliseconds));
+        survivors[1].Delays.SlowDisk(TimeSpan.FromMilliseconds(second));
 
         lost.Kill();
         cluster.Idle(90);

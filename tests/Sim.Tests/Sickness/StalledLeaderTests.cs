@@ -18,7 +18,7 @@ public sealed class StalledLeaderTests
     public void TimeToLive_LeaseThatAFollowerHasGranted_IsFound()
     {
         var cluster = new LoadedCluster();
-        cluster.Leader.StallApply(TimeSpan.FromMilliseconds(400));
+        cluster.Leader.Delays.StallApply(TimeSpan.FromMilliseconds(400));
         Grant(cluster, seconds: 600);
 
         var found = cluster.Ask(cluster.Leader, static member => member.LeaseTimeToLiveAsync(Lease, withKeys: false, default));
@@ -44,7 +44,7 @@ public sealed class StalledLeaderTests
     {
         var cluster = new LoadedCluster();
         cluster.Idle(5);
-        cluster.Leader.StallApply(TimeSpan.FromMilliseconds(400));
+        cluster.Leader.Delays.StallApply(TimeSpan.FromMilliseconds(400));
         var promotion = new MembershipRequest(MembershipAction.Promote, AddLearner(cluster), []);
 
         EtcdException rejection =
@@ -60,7 +60,7 @@ public sealed class StalledLeaderTests
         SimMember follower = cluster.Followers[0];
         Grant(cluster, seconds: 3);
         cluster.Idle(0.1);
-        cluster.Leader.StallApply(TimeSpan.FromSeconds(10));
+        cluster.Leader.Delays.StallApply(TimeSpan.FromSeconds(10));
         cluster.Call(follower);
 
         cluster.Idle(10);
@@ -78,7 +78,7 @@ public sealed class StalledLeaderTests
         for (int change = 0; change < 5; change++)
             cluster.MoveLeaderTo(cluster.Followers[0]);
         SimMember hung = cluster.Leader;
-        hung.StallDisk(TimeSpan.FromHours(1));
+        hung.Delays.StallDisk(TimeSpan.FromHours(1));
         AddLearner(cluster);
 
         cluster.Idle(6);

@@ -339,8 +339,16 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>Runs something while no other thread commits or replaces the database.</summary>
     internal T BetweenCommits<T>(Func<BoltDatabase, T> work)
     {
-        using (LockCommits())
+        using Lock.Scope committing = LockCommits();
+        try
+        {
             return work(File.Database);
+        }
+        catch (IOException failure) when (File.Database.IsPoisoned)
+        {
+            FailOnce(failure);
+            throw;
+        }
     }
 
     /// <summary>Puts another file in the place of this one, under what is pending. Inside <see cref="BetweenCommits"/>.</summary>

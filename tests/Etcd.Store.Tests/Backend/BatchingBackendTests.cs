@@ -160,6 +160,22 @@ public class BatchingBackendTests
     }
 
     [Fact]
+    public void ErasingFreePages_SyncFails_FailsTheBackendAtOnce()
+    {
+        CrashDisk disk = NewDisk();
+        using BatchingBackend backend = Open(disk);
+        for (ulong index = 1; index <= 3; index++)
+        {
+            backend.Apply(index, () => backend.AppendRecord((long)index + 1, "v"));
+            backend.CommitNow();
+        }
+        disk.Fault = operation => operation.Kind == DiskOperationKind.Sync ? DiskFault.Error : DiskFault.None;
+
+        Assert.ThrowsAny<IOException>(() => backend.BetweenCommits(static database => database.EraseFreePages(0, 1 << 20)));
+        Assert.Equal(BackendHealth.Failed, backend.Health);
+    }
+
+    [Fact]
     public void EndApply_TooMuchPending_WaitsForTheDisk()
     {
         CrashDisk disk = NewDisk();

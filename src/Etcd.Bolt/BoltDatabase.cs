@@ -105,8 +105,9 @@ public sealed class BoltDatabase : IDisposable
         }
     }
 
-    /// <summary>Every further write fails with <see cref="BoltError.DatabasePoisoned"/>, so a failed commit cannot be repeated.</summary>
-    public bool IsPoisoned => _writer is { IsPoisoned: true };
+    /// <summary>Reports the failure after which every write fails with <see cref="BoltError.DatabasePoisoned"/>.</summary>
+    /// <param name="report">Runs on the failing thread, before the failure is thrown. It must not use the database.</param>
+    public void OnPoisoned(Action<Exception> report) => _writer?.Poisoned += report;
 
     /// <summary>Starts reading the state of the last commit. Any thread; never waits for the writer.</summary>
     public BoltReadTransaction BeginRead() => new(_views.Enter());

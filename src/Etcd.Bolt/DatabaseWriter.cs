@@ -26,6 +26,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     private readonly SemaphoreSlim _turn = new(1, 1);
     // Of the commit before the last one, whose meta page is still in the file; unknown before the first commit.
     private ulong? _lastHighWater;
+    private bool _isPoisoned;
     private bool _isClosed;
     private long _freePages;
     private long _pendingPages;
@@ -49,7 +50,8 @@ internal sealed unsafe class DatabaseWriter : IDisposable
 
     public Freelist Freelist => _freelist;
 
-    public bool IsPoisoned { get; private set; }
+    /// <inheritdoc cref="BoltDatabase.OnPoisoned"/>
+    public Action<Exception>? Poisoned { get; set; }
 
     /// <summary>Free pages at the end of the last write transaction. Any thread.</summary>
     public long FreePageCount => Volatile.Read(ref _freePages);
@@ -66,7 +68,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         Enter();
         try
         {
-            if (IsPoisoned)
+            if (_isPoisoned)
                 throw new BoltException(BoltError.DatabasePoisoned);
             Plan.Begin(_views.Current, _views.OlderReaders());
             Volatile.Write(ref _pinnedPages, _freelist.PendingPages);
@@ -147,7 +149,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         Enter();
         try
         {
-            if (IsPoisoned || _lastHighWater is not { } last)
+            if (_isPoisoned || _lastHighWater is not { } last)
                 return false;
             return _file.Cut(Math.Max(Math.Max(last, _views.Current.Meta.HighWater), _views.OlderHighWater()), maxBytes);
         }
@@ -160,7 +162,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     /// <inheritdoc cref="BoltDatabase.EraseFreePages"/>
     public long? EraseFreePages(long offset, long maxBytes) => Between<long?>(view =>
     {
-        if (IsPoisoned)
+        if (_isPoisoned)
             throw new BoltException(BoltError.DatabasePoisoned);
         int pageSize = view.Meta.PageSizeBytes;
         long length = _file.File.Length, end = Math.Min(length, offset + maxBytes);
@@ -187,7 +189,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     /// <summary>Runs something that writes the right content over pages in use, between two write transactions, and syncs.</summary>
     public T WriteInPlace<T>(Func<DatabaseView, T> write) => Between(view =>
     {
-        if (IsPoisoned)
+        if (_isPoisoned)
             throw new BoltException(BoltError.DatabasePoisoned);
         T result = write(view);
         Sync();
@@ -282,9 +284,9 @@ internal sealed unsafe class DatabaseWriter : IDisposable
                 _checksums?.Sync();
             return tag;
         }
-        catch
+        catch (Exception failure)
         {
-            IsPoisoned = true; // The file may name a commit whose sums it lacks.
+            Poison(failure); // The file may name a commit whose sums it lacks.
             throw;
         }
     }
@@ -296,12 +298,18 @@ internal sealed unsafe class DatabaseWriter : IDisposable
             FailPoint.FailDisk("beforeWriteMetaError");
             _file.WriteMeta(meta);
         }
-        catch
+        catch (Exception failure)
         {
             // It may be on the disk whole. Going on would overwrite pages that it refers to.
-            IsPoisoned = true;
+            Poison(failure);
             throw;
         }
+    }
+
+    private void Poison(Exception cause)
+    {
+        _isPoisoned = true;
+        Poisoned?.Invoke(cause);
     }
 
     private TimeSpan Sync()
@@ -313,9 +321,9 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         {
             _file.File.SyncData();
         }
-        catch
+        catch (Exception failure)
         {
-            IsPoisoned = true; // Never retried: the kernel may have dropped the pages and would call the next sync a success.
+            Poison(failure); // Never retried: the kernel may have dropped the pages and would call the next sync a success.
             throw;
         }
         return Stopwatch.GetElapsedTime(start);

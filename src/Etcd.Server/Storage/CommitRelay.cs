@@ -9,9 +9,15 @@ internal sealed class CommitRelay(ICommitObserver observer, DiskReserve reserve,
     // Committing thread only.
     private bool _isFull;
     private volatile Action<Exception>? _stop;
+    private volatile Exception? _failure;
 
-    /// <summary>What to do about a failed commit; set once the member runs.</summary>
-    public void OnFailure(Action<Exception> stop) => _stop = stop;
+    /// <summary>What to do about a failed commit; set once the member runs. It is also done for one that failed earlier.</summary>
+    public void OnFailure(Action<Exception> stop)
+    {
+        _stop = stop;
+        if (_failure is { } earlier)
+            stop(earlier);
+    }
 
     public void Committed(in CommitReport report)
     {
@@ -40,6 +46,7 @@ internal sealed class CommitRelay(ICommitObserver observer, DiskReserve reserve,
     public void Failed(Exception reason)
     {
         observer.Failed(reason);
+        _failure = reason;
         _stop?.Invoke(reason);
     }
 }

@@ -7,12 +7,15 @@ namespace Etcd.Store.Backend;
 internal sealed class BackendFile : IDisposable
 {
     private readonly BackendOptions _options;
+    private readonly Action<Exception> _failed;
     private volatile BoltDatabase _database;
 
-    public BackendFile(IFileSystem files, string path, BackendOptions options, out CommittedPages pages)
+    /// <param name="failed">Told when the file takes no more writes, even if the caller takes that failure for a full disk.</param>
+    public BackendFile(IFileSystem files, string path, BackendOptions options, Action<Exception> failed, out CommittedPages pages)
     {
-        (Files, Path, _options) = (files, path, options);
+        (Files, Path, _options, _failed) = (files, path, options, failed);
         (_database, pages) = DatabaseSchema.Open(files, path, options);
+        _database.OnPoisoned(failed);
     }
 
     public IFileSystem Files { get; }
@@ -43,6 +46,7 @@ internal sealed class BackendFile : IDisposable
         Files.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
         BoltDatabase old = _database;
         (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options, writer);
+        _database.OnPoisoned(_failed);
         old.Dispose();
         SaveChecksums();
         return pages;

@@ -37,7 +37,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private BatchingBackend(IFileSystem files, string path, BackendOptions options, TimeProvider time)
     {
         (_options, _time) = (options, time);
-        File = new BackendFile(files, path, options, out CommittedPages pages);
+        File = new BackendFile(files, path, options, Fail, out CommittedPages pages);
         _pending = new PendingWrites(pages, options) { Applied = DatabaseSchema.ReadPosition(pages, path) };
     }
 
@@ -137,7 +137,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         Invariant.Holds(_commits is null, "the commit loop runs already");
         _saveLogUpTo = saveLogUpTo;
         NoteRoom();
-        _commits = new CommitLoop(() => CommitIfPending(), _pending.FindInterval, FailOnce, executor, _time);
+        _commits = new CommitLoop(() => CommitIfPending(), _pending.FindInterval, FailUnlessAbandoned, executor, _time);
         _pending.CommitBy(_commits, mayWait: executor.HasThreads);
     }
 
@@ -339,16 +339,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>Runs something while no other thread commits or replaces the database.</summary>
     internal T BetweenCommits<T>(Func<BoltDatabase, T> work)
     {
-        using Lock.Scope committing = LockCommits();
-        try
-        {
+        using (LockCommits())
             return work(File.Database);
-        }
-        catch (IOException failure) when (File.Database.IsPoisoned)
-        {
-            FailOnce(failure);
-            throw;
-        }
     }
 
     /// <summary>Puts another file in the place of this one, under what is pending. Inside <see cref="BetweenCommits"/>.</summary>
@@ -428,7 +420,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             NoteRoom();
             return true;
         }
-        catch (IOException full) when (DiskErrors.IsNoSpace(full) && !File.Database.IsPoisoned)
+        catch (IOException full) when (DiskErrors.IsNoSpace(full) && Health != BackendHealth.Failed)
         {
             _pending.Health = BackendHealth.OutOfSpace;
             _options.Observer?.OutOfSpace(full);
@@ -478,14 +470,16 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     /// <summary>Without commits the log would grow for ever, so whatever ends the commit loop ends the member.</summary>
-    private void FailOnce(Exception failure)
+    private void FailUnlessAbandoned(Exception failure)
     {
-        if (Health != BackendHealth.Failed && !_pending.IsAbandoned)
+        if (!_pending.IsAbandoned)
             Fail(failure);
     }
 
     private void Fail(Exception failure)
     {
+        if (Health == BackendHealth.Failed)
+            return;
         _pending.Health = BackendHealth.Failed;
         _options.Observer?.Failed(failure);
     }

@@ -176,6 +176,23 @@ public class BatchingBackendTests
     }
 
     [Fact]
+    public void Defragment_AnySyncFindsTheDiskFull_FailsTheBackendOrLeavesItWritable()
+    {
+        for (int failing = 1, syncs = 0; syncs >= failing - 1; failing++)
+        {
+            CrashDisk disk = NewDisk();
+            using BatchingBackend backend = Open(disk, Options with { ChecksumPath = "/data/checksums" });
+            syncs = 0;
+            disk.Fault = operation => operation.Kind == DiskOperationKind.Sync && ++syncs == failing ? DiskFault.NoSpace : DiskFault.None;
+
+            Assert.True(Xunit.Record.Exception(backend.Defragment) is null or IOException);
+
+            disk.Fault = null;
+            Assert.True(backend.Health == BackendHealth.Failed || backend.CommitNow(), $"sync {failing}");
+        }
+    }
+
+    [Fact]
     public void EndApply_TooMuchPending_WaitsForTheDisk()
     {
         CrashDisk disk = NewDisk();

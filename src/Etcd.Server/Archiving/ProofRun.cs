@@ -9,6 +9,7 @@ using Etcd.Foundation.Memory;
 using Etcd.Store;
 using Etcd.Store.AtRest;
 using Etcd.Store.Mvcc;
+using Etcd.Store.V2;
 
 namespace Etcd.Server.Archiving;
 
@@ -90,7 +91,8 @@ internal sealed class ProofRun(
     private async Task<(Mark, Summary)?> CaptureAsync()
     {
         StoreRooms rooms = source.Rooms;
-        Summary Summarize() => new(Hash: 0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, rooms.V2.Index);
+        Summary Summarize() =>
+            new(Hash: 0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, IndexOf(rooms.V2));
         Tuple<Mark, Summary>? captured = await source.CaptureAsync(mark => Tuple.Create(mark, Summarize()), stopping);
         // Compat: the hash of a store without keys counts the records that a compaction has not removed yet.
         if (captured is not var (mark, live) || (rooms.Mvcc.HasCompactionWork && rooms.Mvcc.KeyCount == 0))
@@ -158,7 +160,7 @@ internal sealed class ProofRun(
             scratch = files.OpenFile(ScratchPath, FileOpenMode.ReadWrite);
             files.DeleteFile(ScratchPath); // It stays readable until it is closed.
             state.Kv.ComputeHash(0, out KeyValueHash hash, stopping);
-            return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, state.V2.Index);
+            return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, IndexOf(state.V2));
         }
         finally
         {
@@ -212,6 +214,9 @@ internal sealed class ProofRun(
         using var objects = new ObjectWriter(store);
         await objects.CreateAsync(names.Proof(head().Sequence), proof, payload: default, stopping);
     }
+
+    /// <summary>Without v2 data the index means nothing: a snapshot from Go's newer releases does not carry it on.</summary>
+    private static ulong IndexOf(V2Store v2) => v2.HasUserData ? v2.Index : 0;
 
     /// <param name="Hash">As HashKV computes it.</param>
     private sealed record Summary(uint Hash, long CompactedRevision, ulong AuthRevision, int Leases, ulong V2Index);

@@ -166,6 +166,22 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public void Proof_OnlyTheIndexOfAnUnusedV2StoreDiffers_Passes()
+    {
+        ArchivingCluster cluster = NewCluster(proofSeconds: 20);
+        SimMember machine = cluster.Members[0];
+        machine.Process!.Soon("the index moves", () =>
+        {
+            using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Apply);
+            machine.Running!.Rooms.V2.Set("/1/gone", directory: true, default, default, now: 0);
+            machine.Running.Rooms.V2.Delete("/1/gone", directory: true, recursive: true, now: 0);
+        });
+        cluster.Write(25);
+        Assert.Empty(cluster.Timeline.LastProof!.Failure);
+        Assert.Empty(cluster.Statuses.Single().Problems);
+    }
+
+    [Fact]
     public void Proof_NoMemoryForASecondCopy_IsPutOffAndSaysSo()
     {
         var cluster = new ArchivingCluster(1, static (_, options) => options with { HeapBytes = 20_000 });

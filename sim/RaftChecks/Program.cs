@@ -28,7 +28,7 @@ internal static class Program
             }
             unfinished += isFinished ? 0u : 1;
         }
-        string limit = arguments.Explores ? "stopped at the limit of states" : "ended at the known limit of membership changes";
+        string limit = arguments.Explores ? "stopped at the limit of states" : "ended at a known limit of Raft";
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"{words[0]}: no finding in {done} seeds from {arguments.FirstSeed}, {clock.Elapsed.TotalSeconds:F0} s; {unfinished} {limit}"));

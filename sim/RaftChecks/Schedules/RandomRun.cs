@@ -56,7 +56,7 @@ internal sealed class RandomRun
                 ChangeConditions();
             }
         }
-        return new Recovery(Cluster, _random, Start).Run();
+        return new Recovery(Cluster, _random, _checksQuorum, Start).Run();
     }
 
     private void DrawEvents(bool changesMembers)

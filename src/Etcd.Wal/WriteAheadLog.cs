@@ -25,7 +25,7 @@ public sealed class WriteAheadLog : IDisposable
 
     private const string DraftFolder = "first" + SegmentPipeline.Suffix;
 
-    private const int ZeroedBytes = 256 * 1024;
+    private static int ZeroedBytes => Limit.Of(256 * 1024, least: 4096);
 
     private readonly Lock _gate = new();
     private readonly StateOwner _owner = new(ThreadRole.Log, "the write-ahead log");

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -15,7 +16,7 @@ public readonly record struct FeedBatch(ulong FirstIndex, IReadOnlyList<Entry> E
 public sealed class FeedSubscription : IDisposable
 {
     /// <summary>A single larger entry is a batch of its own.</summary>
-    private const ulong MaxBatchBytes = 1024 * 1024;
+    private static ulong MaxBatchBytes => (ulong)Limit.Of(1024 * 1024, least: 256);
 
     private readonly AppliedFeed _feed;
     private TaskCompletionSource<FeedBatch>? _read;

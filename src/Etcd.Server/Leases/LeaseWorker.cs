@@ -24,7 +24,7 @@ internal sealed class LeaseWorker(
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    private const int CheckpointsPerScan = 1000;
+    private static int CheckpointsPerScan => Limit.Of(1000, least: 1);
 
     // Revocations go in small rounds, each after the one before is applied: a client's write waits for one round at most.
     private static int RevocationsPerRound => Limit.Of(100, least: 1);

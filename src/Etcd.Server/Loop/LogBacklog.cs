@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 
@@ -12,7 +13,7 @@ internal sealed class LogBacklog(Func<long> maxBytes)
     private const int BytesPerMessage = 512;
 
     /// <summary>A working disk leaves fewer appends waiting, so these are not counted.</summary>
-    private const int FreeMessages = 64;
+    private static int FreeMessages => Limit.Of(64, least: 1);
 
     private readonly Queue<(ulong LastIndex, long Bytes)> _appends = new();
     private int _openAppends, _openBatches;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Peers;
@@ -12,7 +13,7 @@ internal sealed class ReceivedProposals(
     RaftNode raft, LoopInbox inbox, ProposalWindow window, WaitingConfChanges confChanges, int ticksToHold)
 {
     private readonly Queue<(Message Message, long Tick)> _held = new();
-    private readonly TakenBatches _taken = new();
+    private readonly TakenBatches _taken = new(Limit.Of(16_384, least: 4));
     private long _tick;
 
     public void Add(Message message)

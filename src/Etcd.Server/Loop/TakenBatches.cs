@@ -7,7 +7,7 @@ namespace Etcd.Server.Loop;
 /// Member loop.</summary>
 /// <remarks>In doubt it drops the copy, and the write times out.</remarks>
 /// <param name="mostKeys">That it remembers of each member, of first copies and of repeats.</param>
-internal sealed class TakenBatches(int mostKeys = 16_384)
+internal sealed class TakenBatches(int mostKeys)
 {
     private readonly Dictionary<ulong, Sender> _senders = [];
     private ulong _term;

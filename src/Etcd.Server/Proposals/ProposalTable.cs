@@ -14,7 +14,7 @@ namespace Etcd.Server.Proposals;
 /// <param name="clock">By which requests begin.</param>
 internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemberObserver observer, TimeProvider clock)
 {
-    private const int RingSize = 1 << 16;
+    private static uint RingSize => (uint)Limit.Of(1 << 16, least: 2);
     private const int PoolSize = 4096;
     private const long EndOfTime = long.MaxValue;
 

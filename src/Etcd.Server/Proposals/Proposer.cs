@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Requests;
@@ -18,7 +19,7 @@ internal sealed class Proposer(
 {
     /// <summary>Entries that may be committed but not yet applied before new requests are turned away.</summary>
     /// <remarks>Compat: etcd allows 5000, which take it as long to apply. Here one sync of the log may commit more than that.</remarks>
-    private const ulong MaxCommitGap = 25_000;
+    private static ulong MaxCommitGap => (ulong)Limit.Of(25_000, least: 8);
 
     /// <summary>What the server proposes without a client. All of it has to work while authentication is on, which OwnRequestsTests shows, kind by
     /// kind.</summary>

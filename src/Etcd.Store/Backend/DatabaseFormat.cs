@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 
 namespace Etcd.Store.Backend;
 
@@ -10,7 +11,7 @@ namespace Etcd.Store.Backend;
 public sealed class DatabaseFormat
 {
     /// <summary>A response takes such a record piece by piece, and would decrypt it for each.</summary>
-    private const int LargeRecordBytes = 128 << 10;
+    private static int LargeRecordBytes => Limit.Of(128 << 10, least: 128);
 
     private const int LargeRecordSlots = 16;
 

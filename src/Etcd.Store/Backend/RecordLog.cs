@@ -1,11 +1,13 @@
+using Etcd.Foundation.FailPoints;
+
 namespace Etcd.Store.Backend;
 
 /// <summary>Records of bucket <c>key</c> that wait for their commit, in revision order.</summary>
 /// <remarks>One thread appends, any number search what was appended before they looked. Nothing ever moves.</remarks>
 internal sealed class RecordLog
 {
-    private const int SegmentShift = 9;
-    private const int SegmentRecords = 1 << SegmentShift;
+    private static int SegmentShift => Limit.Of(9, least: 1);
+    private static int SegmentRecords => 1 << SegmentShift;
     private Record[][] _segments = [];
     private int _count;
 

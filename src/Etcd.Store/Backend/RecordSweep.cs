@@ -18,7 +18,7 @@ internal interface IRecordJudge
 internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Bucket DoneBucket, byte[] DoneKey, byte[] DoneMark)
 {
     /// <summary>Of the records that a batch reads, perhaps from the disk: commits wait meanwhile.</summary>
-    private const int MaxBytes = 8 << 20;
+    private static int MaxBytes => Foundation.FailPoints.Limit.Of(8 << 20, least: 128);
 
     /// <summary>Where the next batch begins.</summary>
     public Revision Next { get; private set; }

@@ -18,6 +18,9 @@ public sealed class Lessor : ILeaseKeys
     // etcd revokes at most this many leases per second, half of it in each of its two rounds per second.
     private const int RevokesPerSecond = 1000;
 
+    /// <summary>From so many leases on, a new leader spreads their expiries.</summary>
+    private static int SpreadLeases => Limit.Of(RevokesPerSecond, least: 4);
+
     private const int LeaseBytes = 300, AttachedKeyBytes = 200;
 
     // Smaller leases are revoked within the memory that any batch of writes may take.
@@ -319,7 +322,7 @@ public sealed class Lessor : ILeaseKeys
                 lease.Refresh(now, extend);
                 Schedule(lease, now);
             }
-            if (_leases.Count >= RevokesPerSecond)
+            if (_leases.Count >= SpreadLeases)
                 SpreadExpiries(now, extend);
         }
     }
@@ -405,7 +408,7 @@ public sealed class Lessor : ILeaseKeys
     // which more than 750 run out, the surplus is moved back in proportion; etcd's rule, number for number.
     private void SpreadExpiries(TimeSpan now, TimeSpan extend)
     {
-        const int TargetPerSecond = 3 * RevokesPerSecond / 4;
+        int targetPerSecond = 3 * SpreadLeases / 4;
         LeaseEntry[] leases = [.. _leases.Values];
         Array.Sort(leases, static (left, right) => (left.Expiry, left.Id).CompareTo((right.Expiry, right.Id)));
         TimeSpan windowStart = leases[0].Expiry - now;
@@ -421,9 +424,9 @@ public sealed class Lessor : ILeaseKeys
                 expiring = 1;
                 continue;
             }
-            if (++expiring <= TargetPerSecond)
+            if (++expiring <= targetPerSecond)
                 continue;
-            TimeSpan delay = TimeSpan.FromSeconds((double)expiring / TargetPerSecond) - (remaining - windowStart);
+            TimeSpan delay = TimeSpan.FromSeconds((double)expiring / targetPerSecond) - (remaining - windowStart);
             windowEnd = windowStart + delay;
             lease.Refresh(now, delay + extend);
             Schedule(lease, now);

@@ -10,7 +10,7 @@ namespace Etcd.Store.Mvcc;
 /// <remarks>Between <see cref="Begin"/> and <see cref="End"/> reads of the same request see its changes.</remarks>
 internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeaseKeys leases, ChangeLog changes, StoreCounts counts)
 {
-    private const int DeleteChunkBytes = 256 << 10;
+    private static int DeleteChunkBytes => Limit.Of(256 << 10, least: 32);
     private static int DeleteChunkKeys => Limit.Of(1024, least: 2);
     private readonly List<byte[]> _doomed = [];
     private long _main;

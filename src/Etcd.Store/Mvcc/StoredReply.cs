@@ -18,7 +18,7 @@ public abstract class StoredReply : IDisposable
     private const int MostSkipped = 64;
 
     /// <summary>Most bytes of compacted records that one answer keeps in memory.</summary>
-    private protected const long MaxCopiedBytes = 1 << 20;
+    private protected static long MaxCopiedBytes => Limit.Of(1 << 20, least: 512);
 
     private readonly Lock _lock = new();
     private int _secondsWaited;

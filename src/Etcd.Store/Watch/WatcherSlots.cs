@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Store.Backend;
 
 namespace Etcd.Store.Watch;
@@ -7,7 +8,7 @@ namespace Etcd.Store.Watch;
 /// A table of numbers is never walked.</remarks>
 internal sealed class WatcherSlots : IEqualityComparer<int>, IAlternateEqualityComparer<ReadOnlySpan<byte>, int>
 {
-    private const int SlotsPerChunk = 512;
+    private static int SlotsPerChunk => Limit.Of(512, least: 2);
 
     private readonly List<Watcher?[]> _chunks = [];
     private readonly Stack<int> _free = new();

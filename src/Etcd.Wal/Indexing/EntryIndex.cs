@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 
@@ -11,7 +12,7 @@ namespace Etcd.Wal.Indexing;
 public sealed class EntryIndex
 {
     /// <summary>A block has more only if it is a single entry.</summary>
-    private const int BlockBytes = 1 << 20;
+    private static int BlockBytes => Limit.Of(1 << 20, least: 256);
 
     /// <summary>About what an entry takes beside its data.</summary>
     private const int EntryHeadBytes = 32;

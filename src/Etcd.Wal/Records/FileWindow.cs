@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Wal.Records;
@@ -5,7 +6,7 @@ namespace Etcd.Wal.Records;
 /// <summary>Reads a segment through one buffer.</summary>
 internal sealed class FileWindow(IFile file)
 {
-    private const int WindowBytes = 256 * 1024;
+    private static int WindowBytes => Limit.Of(256 * 1024, least: 256);
 
     private byte[] _bytes = [];
     private long _start;

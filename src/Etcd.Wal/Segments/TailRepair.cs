@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Wal.Segments;
@@ -6,7 +7,7 @@ namespace Etcd.Wal.Segments;
 internal static class TailRepair
 {
     private const string BrokenSuffix = ".broken";
-    private const int BlockBytes = 256 * 1024;
+    private static int BlockBytes => Limit.Of(256 * 1024, least: 512);
 
     /// <summary>Cuts a torn record off, after the segment as found was copied to <c>….wal.broken</c>.</summary>
     /// <remarks>The copy is durable before the original changes, so a crash in between loses nothing.</remarks>

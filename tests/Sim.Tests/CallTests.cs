@@ -19,7 +19,7 @@ public sealed class CallTests
         ("they only report",
             "Invitations/List Encryption/Status Archive/Status Security/Facts Monitor/Metrics Traffic/Top "
             + "Health/Check Health/List Health/Watch"),
-        ("only tests with real processes cover them", "Maintenance/Downgrade Invitations/Withdraw"),
+        ("only tests with real processes cover it", "Invitations/Withdraw"),
     ];
 
     [Fact, SystemTest]
@@ -38,6 +38,6 @@ public sealed class CallTests
 
     private static IEnumerable<RunPlan> PlansWithRareCalls() => Enumerable.Range(1, 100_000)
         .Select(static seed => RunPlan.For((ulong)seed))
-        .Where(static plan => plan is { ChangesUsers: true, IsManaged: false, Members: 3, Grows: false, Preempts: false }
+        .Where(static plan => plan is { ChangesUsers: true, Downgrades: true, Members: 3, Grows: false, Preempts: false }
             && plan.Faults.Select(static fault => fault.Kind).ToHashSet().IsSupersetOf([FaultKind.SpareLearners, FaultKind.MoveLeader]));
 }

@@ -13,19 +13,19 @@ public sealed class SettingsTests
     public void MemberSettings_AreDrawnOrExcused() => AssertConstantOnly(
         DrawMembers(),
         ("the machine decides them", "Name DataDirectory PeerUrls ClientUrls InitialCluster InitialClusterToken JoinExisting Executor"),
+        ("World draws it for each machine", "WalDirectory"),
         ("the plan decides them for the cluster", "Archive Autopilot Audit Keys ForceNewCluster"),
         ("the deployment decides them", "AssignedId Advice DiscardsUnusedLog HasServed MovedFrom FindCertificateFailure"),
-        ("they need what is not simulated", "ClusterDiscovery WalDirectory ReadCpuLimit AuthToken LeaseClock"),
+        ("they need what is not simulated", "ClusterDiscovery ReadCpuLimit AuthToken LeaseClock"),
         ("they give up a promise that is checked", "UnsafeNoFsync StrictReconfigCheck"),
         ("they change only messages or costs", "WarningApplyDuration ClientToolFlags BcryptCost"),
         ("it acts every five minutes, and a run is shorter", "AutoCompactionRevisions"));
 
     [Fact]
     public void DatabaseSettings_AreDrawnOrExcused() => AssertConstantOnly(
-        [.. DrawMembers().Select(static member => member.Backend)],
+        [.. DrawMembers().Select(static (member, seed) => DrawnSettings.WithQuota(member, new SimRandom((ulong)seed)).Backend)],
         ("the member sets them", "MaxPendingBytes Keys ChecksumPath Damaged Observer"),
-        ("a simulated thread cannot wait", "MaxPendingOperations"),
-        ("the checks take a write that gets NOSPACE as not done, and wait for the alarm's end", "QuotaBackendBytes DisarmsNoSpace"));
+        ("a simulated thread cannot wait", "MaxPendingOperations"));
 
     [Fact]
     public void ApiSettings_AreDrawnOrExcused() => AssertConstantOnly<ApiOptions>(

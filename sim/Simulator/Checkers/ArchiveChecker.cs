@@ -47,7 +47,8 @@ internal sealed class ArchiveChecker(World world)
     public void Check()
     {
         IReadOnlyList<Timeline> timelines = [];
-        for (TimeSpan end = world.Scheduler.Now + s_patience; !IsCurrent(timelines = Restored.Timelines(_bucket.Objects));)
+        ulong index = world.States.PublishedIndex;
+        for (TimeSpan end = world.Scheduler.Now + s_patience; !IsCurrent(timelines = Restored.Timelines(_bucket.Objects), index);)
         {
             if (world.Scheduler.Now >= end)
             {
@@ -70,8 +71,9 @@ internal sealed class ArchiveChecker(World world)
         }
     }
 
-    private bool IsCurrent(IReadOnlyList<Timeline> timelines) =>
-        timelines is [.., { Spans: [.., var last] } own] && own.Name.Number == OwnTimeline && last.To.Revision >= world.Log.Last;
+    private bool IsCurrent(IReadOnlyList<Timeline> timelines, ulong index) =>
+        timelines is [.., { Spans: [.., var last] } own] && own.Name.Number == OwnTimeline
+        && last.To.Revision >= world.Log.Last && last.To.Index >= index;
 
     private void Heal()
     {

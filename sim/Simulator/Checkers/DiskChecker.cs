@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Etcd.Encryption;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -85,6 +86,19 @@ internal sealed class DiskChecker(World world, SimMember machine)
         });
     }
 
+    /// <summary>What <c>etcdctl snapshot save</c> gets must have the state of its index, and all that the member had shown.</summary>
+    public void CheckSavedSnapshot(byte[] file, ulong shownIndex) => Read(() =>
+    {
+        using SimProcess.Scope check = SimProcess.Enter(null);
+        (var disk, byte[] database) = (new CrashDisk(0), file[..^SHA256.HashSizeInBytes]);
+        disk.Install("/snapshot.db", database);
+        if (!file.AsSpan().EndsWith(SHA256.HashData(database)))
+            Fail("saved snapshot", "sends a snapshot with a wrong hash");
+        else if (CheckDatabase(disk, "/snapshot.db").Index is var index && world.States.HasChanged(index, shownIndex))
+            Fail("saved snapshot", $"sends a snapshot of index {index}, and had shown {shownIndex}");
+        return null;
+    });
+
     private (ulong Index, ulong Term) CheckDatabase(CrashDisk disk, string path)
     {
         var clock = new StoppedClock(world.TimeOfDay);
@@ -109,7 +123,7 @@ internal sealed class DiskChecker(World world, SimMember machine)
         return new SavedLog(start, contents.HardState, contents.Entries);
     }
 
-    private SavedLog? Read(Func<SavedLog> read)
+    private SavedLog? Read(Func<SavedLog?> read)
     {
         if (machine.WasDamaged || machine.HasWrongData || machine.Drive.HasFailed || machine.MemberId == 0)
             return null;

@@ -27,7 +27,7 @@ internal sealed class QuorumChecker(World world)
             [.. world.Members.Except(quorum).Where(each => each is { IsWanted: true, HasDamage: false } && _chance.Chance(6000))];
         foreach (SimMember machine in off)
         {
-            machine.IsWanted = false;
+            machine.StaysOff = true;
             machine.CutPower();
         }
         world.Members.ForEach(static machine => machine.Heal());
@@ -39,7 +39,7 @@ internal sealed class QuorumChecker(World world)
             world.Findings.Add("no progress with a quorum", string.Join("; ", quorum.Select(ClusterRun.Describe)));
         _isOver = true;
         foreach (SimMember machine in off)
-            machine.IsWanted = true;
+            machine.StaysOff = false;
     }
 
     /// <summary>A member that has never run, or has missed a change of the membership, may need one of the others first.</summary>

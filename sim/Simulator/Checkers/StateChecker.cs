@@ -35,6 +35,9 @@ internal sealed class StateChecker(World world)
     /// <summary>The highest index that any member has shown to its readers.</summary>
     public ulong PublishedIndex { get; private set; }
 
+    /// <summary>Of the newest write that was done although some member reported NOSPACE for it.</summary>
+    public ulong LastIndexOverQuota { get; private set; }
+
     /// <summary>Of the newest entry that any member has applied.</summary>
     public ulong Term { get; private set; }
 
@@ -43,7 +46,10 @@ internal sealed class StateChecker(World world)
 
     public void Applied(SimMember machine, StoreRooms rooms, in Entry entry, in ApplyResult result)
     {
-        var own = new FirstResult(machine.Name, entry, result.Error, StoredState.Of(rooms), ReplayedState.Of(rooms), rooms.Auth.Current);
+        // A write beyond this member's own quota is done all the same, as in Go.
+        EtcdError? error = result.Error == EtcdError.NoSpace && result.Revision > 0 ? null : result.Error;
+        LastIndexOverQuota = Math.Max(LastIndexOverQuota, error == result.Error ? 0 : entry.Index);
+        var own = new FirstResult(machine.Name, entry, error, StoredState.Of(rooms), ReplayedState.Of(rooms), rooms.Auth.Current);
         if (_results.TryGetValue(entry.Index, out FirstResult? first))
         {
             string? difference = first.Entry.Term != entry.Term || !first.Entry.Data.Span.SequenceEqual(entry.Data.Span) ? "another entry"
@@ -64,6 +70,8 @@ internal sealed class StateChecker(World world)
         if (entry is { Type: EntryType.ConfChange, Term: > 1 })
             _formerCluster = Cluster;
         Cluster = rooms.Cluster.Current;
+        if (entry.Type == EntryType.ConfChange && world.Plan.RemovesDead)
+            world.Members.ForEach(each => each.IsBeingRemoved |= Cluster.IsRemoved(each.MemberId));
         if (entry.Index == (ulong)_model.Count && _model.Count > 0)
             _model.Add(Execute(own, _model[^1]));
     }
@@ -77,6 +85,11 @@ internal sealed class StateChecker(World world)
         }
         PublishedIndex = Math.Max(PublishedIndex, index);
     }
+
+    /// <summary>Whether the stored state at the second index is newer than at the first.</summary>
+    public bool HasChanged(ulong from, ulong to) => from < to
+        && _results.TryGetValue(from, out FirstResult? older) && _results.TryGetValue(to, out FirstResult? newer)
+        && Differ(older.Stored, newer.Stored);
 
     /// <summary>Whether the user has had the right to read the pair at any time since it was written.</summary>
     public bool MayHaveRead(string user, KeyValue pair) => _results.Values.Any(state =>

@@ -73,13 +73,13 @@ internal sealed class ApiClient(World world, string name)
         if (!machine.Ports!.IsClientPortOpen)
             return new(CallFate.Refused, null);
         (var response, SimProcess server) = (new T(), machine.Process!);
-        ulong oldest = ResponseChecker.IsLocal(request) ? machine.Running!.AppliedIndex : world.States.PublishedIndex;
-        using SimCall call = Open(machine, method, message => response.MergeFrom(message.Span));
+        ulong applied = machine.Running!.AppliedIndex, oldest = ResponseChecker.IsLocal(request) ? applied : world.States.PublishedIndex;
+        using SimCall call = Open(machine, method, message => Merge(response, message.Span));
         // The server's clock may reach the deadline before the client's.
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
         call.Send(request);
         call.Send(null);
-        GrpcStatus status = await call.RunAsync();
+        GrpcStatus status = await RunTimedAsync(machine, method, call);
         EtcdError? error = status.IsOk ? null : new EtcdError(status.Code, status.Message);
         IMessage? whole = error is not null ? null : response is RangeStreamResponse merged ? merged.RangeResponse : response;
         if (world.Scheduler.Trace.HasText)
@@ -92,9 +92,32 @@ internal sealed class ApiClient(World world, string name)
         };
         if (isJudged && ResponseChecker.Judge(world.States.Model, (int)oldest, request, whole, error) is { } wrong)
             world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
+        if (whole is SnapshotResponse saved && !server.IsDead)
+            machine.Witness!.Disk.CheckSavedSnapshot(saved.Blob.ToByteArray(), applied);
         if (error == EtcdError.DatabaseDamaged && !machine.WasDamaged && !server.IsDead)
             world.Findings.Add("repair without a cause", $"{machine.Name}: {method} {request}: {error.Message}");
-        return new(ClientNetwork.FateOf(error), error is null ? response : null, error);
+        bool mayBeDone = error == EtcdError.NoSpace && world.States.LastIndexOverQuota > applied;
+        CallFate fate = mayBeDone ? CallFate.Unknown : ClientNetwork.FateOf(error);
+        return new(fate, error is null ? response : null, error);
+    }
+
+    private async Task<GrpcStatus> RunTimedAsync(SimMember machine, string method, SimCall call)
+    {
+        (TimeSpan began, ulong? term) = (world.Scheduler.Now, LeaderTerm());
+        GrpcStatus status = await call.RunAsync();
+        if (Slowness == 0 && term is not null && term == LeaderTerm())
+            world.Delays.Ended(method, term.Value, began, world.Scheduler.Now, status.IsOk);
+        return status;
+
+        ulong? LeaderTerm() => machine.Running is { } member && member.LeaderId == member.MemberId ? member.RaftTerm : null;
+    }
+
+    private static void Merge(IMessage whole, ReadOnlySpan<byte> message)
+    {
+        if (whole is SnapshotResponse snapshot)
+            snapshot.Blob = ByteString.CopyFrom([.. snapshot.Blob.Span, .. SnapshotResponse.Parser.ParseFrom(message).Blob.Span]);
+        else
+            whole.MergeFrom(message);
     }
 
     private async Task ReportFailureAsync(Func<Task> runAsync)

@@ -3,10 +3,11 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Mvcc;
+using static Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction;
 
 namespace Etcd.Simulation.Clients;
 
-/// <summary>Compacts, defragments, compares hashes, saves snapshots and raises alarms.</summary>
+/// <summary>Compacts, defragments, compares hashes, saves snapshots, raises alarms and begins downgrades.</summary>
 internal sealed class Operator(World world)
 {
     private readonly ApiClient _client = new(world, "operator") { Slowness = 2000 };
@@ -54,8 +55,20 @@ internal sealed class Operator(World world)
         16 => _client.CallAsync<SnapshotResponse>("Maintenance/Snapshot", new SnapshotRequest()),
         17 => _client.CallAsync<MemberListResponse>("Cluster/MemberList", new MemberListRequest { Linearizable = Chance.Chance(5000) }),
         18 => RaiseAlarmAsync(),
+        19 or 20 when world.Plan.Downgrades => BeginAndCancelDowngradeAsync(),
         _ => HashAsync(0, isSettled: false),
     };
+
+    private async Task BeginAndCancelDowngradeAsync()
+    {
+        string lower = $"3.{world.States.Cluster.Version?.Minor - Chance.OneOf(1, 1, 1, 2)}";
+        var request = new DowngradeRequest { Action = Chance.OneOf(Enable, Enable, Validate), Version = lower };
+        await _client.CallAsync<DowngradeResponse>("Maintenance/Downgrade", request);
+        var cancel = new DowngradeRequest { Action = Cancel };
+        do
+            await _client.PauseAsync(Chance.Milliseconds(500, 8000));
+        while ((await _client.CallAsync<DowngradeResponse>("Maintenance/Downgrade", cancel)).Value is null);
+    }
 
     private async Task RaiseAlarmAsync()
     {

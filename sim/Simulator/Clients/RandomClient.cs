@@ -9,6 +9,9 @@ namespace Etcd.Simulation.Clients;
 /// <summary>Sends random requests on keys and leases, in bursts and without waiting for their responses.</summary>
 internal sealed class RandomClient
 {
+    /// <summary>Requests at once that fill the windows and queues between the members.</summary>
+    private const int Flood = 200;
+
     private readonly World _world;
     private readonly ApiClient _client;
     private readonly SimRandom _chance;
@@ -27,7 +30,7 @@ internal sealed class RandomClient
         while (!_world.LoadIsOver)
         {
             SimMember? target = _chance.Chance(5000) ? _world.PickMember(_chance) : null;
-            for (int left = _chance.Magnitude(1, mostAtOnce); left > 0; left--)
+            for (int left = _chance.Chance(50) ? Flood : _chance.Magnitude(1, mostAtOnce); left > 0; left--)
                 _ = SendAsync(target ?? _world.PickMember(_chance));
             await _client.PauseAsync(_chance.Milliseconds(2, longestPause));
         }
@@ -63,8 +66,10 @@ internal sealed class RandomClient
         var request = new Request
         {
             Method = _chance.OneOf("PUT", "PUT", "PUT", "POST", "DELETE", "QGET"),
-            Path = $"/1/{_chance.Below(3)}{_chance.OneOf("", "/a", "/b")}",
-            Val = $"{_chance.Magnitude(1, 1000)}",
+            Path = $"/1/{_chance.Below(3)}{_chance.OneOf("", "/a", "/b", "/a/../_c", "/..")}",
+            Val = $"{_chance.Magnitude(1, 1000)}".PadRight(_chance.OneOf(0, 0, 0, 700), '"'),
+            PrevIndex = _chance.Chance(1000) ? (ulong)_chance.Magnitude(1, 63) : 0,
+            Refresh = _chance.Chance(1000),
             PrevValue = _chance.Chance(1000) ? "1" : "",
             Dir = _chance.Chance(1000),
             Recursive = _chance.Chance(5000),

@@ -15,7 +15,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
     private const long FirstLease = 9_000_000;
 
     private readonly int _keys = SimRandom.For(world.Plan.Seed, "keys").Magnitude(4, 255);
-    private readonly int _keyPadding = SimRandom.For(world.Plan.Seed, "key sizes").OneOf(0, 0, 30, 300);
+    private readonly int _keyPadding = SimRandom.For(world.Plan.Seed, "key sizes").OneOf(0, 0, 30, 240, 300);
     private readonly int _mostValueBytes = chance.Magnitude(16, 8000);
     private readonly int _ranges = chance.Magnitude(500, 7000);
 
@@ -105,7 +105,8 @@ internal sealed class RandomRequests(World world, SimRandom chance)
         return (KvCodec.Bytes(chance.Chance(30) ? "" : KeyText(first)), KvCodec.Bytes(end));
     }
 
-    private string KeyText(int number) => $"x/{number:000}{new string('-', number % 3 == 0 ? 0 : _keyPadding)}";
+    /// <summary>Neighbours differ only after their padding, so that the index has long separators and several levels.</summary>
+    private string KeyText(int number) => $"x/{number / 3 * 3:000}{(number % 3 == 0 ? "" : $"{new string('-', _keyPadding)}{number % 3}")}";
 
     /// <summary>Some values are mostly zeros, which in a file look like sectors that were never written.</summary>
     private ByteString Value() => chance.Chance(300)

@@ -39,7 +39,7 @@ internal sealed class WatchClient
 
     public void Start() => _client.Start(async () =>
     {
-        int mostWatches = _chance.Between(1, 6), restlessness = _chance.Magnitude(100, 3000);
+        int mostWatches = _chance.Magnitude(1, 15), restlessness = _chance.Magnitude(100, 3000);
         while (true)
         {
             await _client.PauseAsync(_chance.Milliseconds(_world.LoadIsOver ? 200 : 1, 500));

@@ -39,7 +39,6 @@ internal sealed class SimMember
 
     /// <summary>The last run got as far as its peer port.</summary>
     private bool _hasOpened;
-    private bool _servesAhead;
     private int _lives;
 
     public SimMember(Scheduler scheduler, VirtualNetwork network, int number, MemberOptions options, Findings findings, ulong seed)
@@ -80,6 +79,11 @@ internal sealed class SimMember
     /// <summary>For the next start.</summary>
     public MemberOptions Options => _options;
 
+    /// <summary>What <see cref="Vary"/> gave the last start.</summary>
+    public MemberOptions? StartOptions { get; private set; }
+
+    public LogLevel LogLevel { get; init; } = LogLevel.Info;
+
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
 
@@ -97,6 +101,9 @@ internal sealed class SimMember
 
     /// <summary>Each start is one of Go's etcd or of ours, by chance.</summary>
     public bool MayRunGo { get; init; }
+
+    /// <summary>Only releases of Go's etcd that have a v2 store may run here.</summary>
+    public bool NeedsV2 { get; init; } = true;
 
     /// <summary>Null while ours runs.</summary>
     public GoPeer? AsGo { get; private set; }
@@ -147,9 +154,12 @@ internal sealed class SimMember
     /// <summary>Whether it is to be started again after it ended. Off when it was removed from the cluster.</summary>
     public bool IsWanted { get; set; } = true;
 
+    /// <summary>It does not start for a while, but will return.</summary>
+    public bool StaysOff { get; set; }
+
     public bool Answers(string peerUrl) => _options.PeerUrls.Contains(peerUrl);
 
-    /// <summary>A client asked for its removal: it may stop for that reason.</summary>
+    /// <summary>A client or the leader asked for its removal: it may stop for that reason.</summary>
     public bool IsBeingRemoved { get; set; }
 
     /// <summary>Its disk was wiped, or holds other data than those of the others: it may refuse to run.</summary>
@@ -167,17 +177,17 @@ internal sealed class SimMember
     public PromiseChecker Promises { get; private set; }
 
     /// <summary>A member that has company may show entries that a crash then takes from its log.</summary>
-    private bool MayServeAhead => _servesAhead && _network.Machines > 1;
+    private bool MayServeAhead => StartOptions is { ServesAheadOfDisk: true } && _network.Machines > 1;
 
     public void Boot(TimeSpan after)
     {
-        if (_bootIsPlanned || Process is not null || !IsWanted)
+        if (_bootIsPlanned || Process is not null || !IsWanted || StaysOff)
             return;
         _bootIsPlanned = true;
         _machine.After(after, "boot", () =>
         {
             _bootIsPlanned = false;
-            if (Process is null && IsWanted)
+            if (Process is null && IsWanted && !StaysOff)
                 StartLife();
         });
     }
@@ -211,8 +221,8 @@ internal sealed class SimMember
 
     public void Restart()
     {
-        if (Running is not null)
-            Process!.Soon("stop", _stop!.Cancel);
+        if (Process is { } process)
+            process.Soon("stop", () => _stop?.Cancel());
     }
 
     /// <summary>The machine gets an empty disk, and keeps its flags. Unless it is a pod, it also keeps its certificates.</summary>
@@ -288,7 +298,7 @@ internal sealed class SimMember
             Witness = Witness,
         };
         Process = process;
-        AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) : null;
+        AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) { HasV2Store = NeedsV2 || Chance.Chance(5000) } : null;
         LifeBegan = _scheduler.Now;
         process.Soon("start", () => _ = RunAsync(process));
     }
@@ -297,13 +307,13 @@ internal sealed class SimMember
     private async Task RunAsync(SimProcess process)
     {
         (_clock, _stop) = (new SimClock(process) { Skew = Skew, Speed = ClockSpeed }, new CancellationTokenSource());
-        var log = new Logger(new SimLogSink(process, Reached), LogLevel.Info, _clock);
+        var log = new Logger(new SimLogSink(process, Reached), LogLevel, _clock);
         MemberOptions options = Vary(_options with { ForceNewCluster = _options.ForceNewCluster || ForcesNewCluster });
-        _servesAhead = options.ServesAheadOfDisk;
+        StartOptions = options;
         Action<string> used = new LayoutChecker(options, _findings).Check;
         var files = new ForgetfulDisk(Disk, Managed is null ? used : used + Managed.Used)
         {
-            ReportedFreeBytes = () => Drive.ReportedFreeBytes,
+            ReportedFreeBytes = () => Drive.FreeBytes,
             Compresses = () => Drive.MayCompress,
         };
         try

@@ -21,6 +21,10 @@ internal sealed class Drive(SimRandom chance)
     /// <inheritdoc cref="ForgetfulDisk.ReportedFreeBytes"/>
     public long? ReportedFreeBytes { get; set; }
 
+    /// <summary>Null if the file system does not say.</summary>
+    public long? FreeBytes =>
+        ReportedFreeBytes is { } most && IsLimited ? Math.Clamp(Files.CapacityBytes - Files.UsedBytes, 0, most) : ReportedFreeBytes;
+
     /// <summary>It says that it is of a kind that may compress, such as ZFS.</summary>
     public bool MayCompress { get; set; }
 
@@ -28,7 +32,8 @@ internal sealed class Drive(SimRandom chance)
 
     /// <summary>Whether an injected fault can have caused the exception.</summary>
     public bool Explains(Exception? failure) => _wasFaulty && failure is not (null or Foundation.CorruptException)
-        && (failure is IOException or BoltException { Error: BoltError.DatabasePoisoned } || Explains(failure.InnerException));
+        && (failure is IOException or BoltException { Error: BoltError.DatabasePoisoned }
+            || failure.Message.StartsWith("no space left on device", StringComparison.Ordinal) || Explains(failure.InnerException));
 
     /// <summary>The operation after so many more fails in this way.</summary>
     public void Fail(int afterOperations, DiskFault fault)

@@ -11,6 +11,9 @@ internal sealed class GoPeer(string name, Findings findings)
 {
     private readonly HashSet<string> _readContexts = [];
 
+    /// <summary>Etcd 3.8 has none, so its snapshots lack the v2 document.</summary>
+    public bool HasV2Store { get; init; }
+
     public static MemberOptions Restrict(MemberOptions options) =>
         options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false, ServesAheadOfDisk = false, ChoosesLeader = false };
 

@@ -48,8 +48,13 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         // A forwarded proposal has no number by which raft would know it again; the peer room sends it over one connection, once.
         bool isDoubled = message.Type != MessageType.Prop && network.Duplicates();
         for (int copies = isDoubled ? 2 : 1; copies > 0; copies--)
-            life.Receive(
-                network.Delay(self, target) + network.HeldFor(self, target), message.Type.ToString(), () => Deliver(target, bytes));
+        {
+            TimeSpan held = network.HeldFor(self, target);
+            life.Receive(network.Delay(self, target) + held, message.Type.ToString(), () => Deliver(target, bytes));
+            // The sender may give up a stuck connection whose messages still arrive.
+            if (held > s_noticesLoss && self.Chance.Chance(2000))
+                process.After(s_noticesLoss, "unreachable", () => Front?.ReportUnreachable(message.To));
+        }
     }
 
     /// <summary>The peer room keeps asking each peer for its stream, and so learns of a removal. A learner without a leader sends nothing
@@ -116,7 +121,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     private async Task SendSnapshotAsync(OutgoingSnapshot snapshot)
     {
-        Message message = snapshot.Message with { Snapshot = snapshot.Message.Snapshot! with { Data = snapshot.Document.ToArray() } };
+        byte[] document = self.AsGo is { HasV2Store: false } ? [] : snapshot.Document.ToArray();
+        Message message = snapshot.Message with { Snapshot = snapshot.Message.Snapshot! with { Data = document } };
         bool succeeded = false;
         try
         {

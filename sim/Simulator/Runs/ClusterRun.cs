@@ -161,6 +161,7 @@ internal sealed class ClusterRun
         _world.Settings = new MemberOptions { DataDirectory = "/data", InitialCluster = cluster, WalSegmentBytes = 64 << 10 };
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
+        _world.Settings.Autopilot.RemovesDeadAfter = _plan.RemovesDead ? chance.Milliseconds(3000, 8000) : TimeSpan.Zero;
         _archive?.Begin();
         _encryption?.Begin();
         return chance;
@@ -198,6 +199,8 @@ internal sealed class ClusterRun
         {
             member.IsWanted &= !member.HasWrongData || member.Managed is not null; // A managed member rejoins.
             member.Heal();
+            if (member.StartOptions?.Backend.QuotaBackendBytes != member.Options.Backend.QuotaBackendBytes)
+                member.Restart();
         }
         if (Failed())
             return;

@@ -64,6 +64,11 @@ internal static class DrawnSettings
         bool Mostly() => chance.Chance(7500);
     }
 
+    public static MemberOptions WithQuota(MemberOptions given, SimRandom chance) => given with
+    {
+        Backend = given.Backend with { QuotaBackendBytes = chance.Magnitude(32, 255) << 10, DisarmsNoSpace = chance.Chance(7500) },
+    };
+
     public static ApiOptions ForApi(SimRandom chance) => new()
     {
         MaxTxnOps = chance.OneOf(6, 128, 128),

@@ -52,6 +52,14 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
 
     public bool PromotesLearners => IsManaged || Has("autopilot", percent: 25);
 
+    /// <summary>The leader removes a member that is silent for a few seconds.</summary>
+    public bool RemovesDead => !IsManaged && !DamagesFiles && Has("removal of the dead", percent: 10);
+
+    /// <summary>Under load, a member may have a quota that its data reaches.</summary>
+    public bool HasQuotas => Has("quotas", percent: 12);
+
+    public bool Downgrades => !IsManaged && Has("downgrades", percent: 12);
+
     public bool HasPriorities => Has("priorities", percent: 20);
 
     /// <summary>Each start of a member may be one of Go's etcd, which neither repairs nor is managed.</summary>

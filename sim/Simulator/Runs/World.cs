@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Foundation.Logging;
 using Etcd.Server;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Checkers;
@@ -8,6 +9,7 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Network;
+using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Auth;
 using Etcd.TestKit.Histories;
@@ -33,6 +35,7 @@ internal sealed class World
         Log = new RevisionLog(Findings);
         Leases = new LeaseBook();
         Audit = plan.Audits ? new AuditChecker(Findings) : null;
+        Delays = new DelayChecker(Findings);
         Hashes = new HashChecker(Findings);
         _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
         _world = new SimProcess(scheduler, "world") { Crashed = failure => Findings.Add("simulator", $"{failure}"), IsOutside = true };
@@ -86,6 +89,8 @@ internal sealed class World
 
     /// <summary>When some member's process was stopped, or its messages were held.</summary>
     public List<(TimeSpan From, TimeSpan To)> Freezes { get; } = [];
+
+    public DelayChecker Delays { get; }
 
     public HashChecker Hashes { get; }
 
@@ -171,15 +176,20 @@ internal sealed class World
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
         ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
         var settings = SimRandom.For(seed, $"settings {number}");
+        if (settings.Chance(2000) && Plan.Rebuild == RebuildKind.None)
+            options = options with { WalDirectory = "/wal" };
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
         {
-            Vary = given => DrawnSettings.ForMember(given, Plan, Plan.SharesSettings ? SimRandom.For(seed, "shared") : settings),
+            Vary = given => DrawSettings(given, Plan.SharesSettings ? SimRandom.For(seed, "shared") : settings),
             ClockSpeed = settings.OneOf(100, 100, 99, 90),
+            LogLevel = settings.Chance(300) ? LogLevel.Debug : LogLevel.Info,
             Reached = Reached,
             KeySources = () => KeySources,
             MayRunGo = Plan.MixesWithGo,
+            NeedsV2 = Plan.UsesV2 || Plan.Downgrades,
             Carrier = Plan.CarriesSteps ? new SimCarrier(SimRandom.For(Plan.Seed, $"carrier {number}")) : null,
         };
+        member.Drive.ReportedFreeBytes = settings.Chance(7000) ? 1L << 40 : null;
         if (old is not null)
             member.TakeOver(old);
         member.JumpClock(_past);
@@ -190,6 +200,12 @@ internal sealed class World
         if (Former is not null)
             _ = new Chronicler(member, Log, Scheduler);
         return member;
+    }
+
+    private MemberOptions DrawSettings(MemberOptions given, SimRandom chance)
+    {
+        MemberOptions drawn = DrawnSettings.ForMember(given, Plan, chance);
+        return Plan.HasQuotas && !LoadIsOver ? DrawnSettings.WithQuota(drawn, chance) : drawn;
     }
 
     /// <summary>At a virtual time, outside of every client and member.</summary>

@@ -129,7 +129,7 @@ public sealed class WatchHub : IDisposable
                 HandOut(almost, HistoryBatch.Read(Store, almost, _revision, _budget.MaxCopiedBytes));
             foreach (Watcher watcher in chosen)
                 Settle(watcher);
-            return !history.IsDamaged && _behind.Any(static watcher => watcher.Stream.Queue.HasRoom);
+            return !history.IsDamaged && _behind.Any(static watcher => watcher.Stream.Queue.HasRoomOrWaits());
         }
     }
 

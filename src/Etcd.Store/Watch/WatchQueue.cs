@@ -23,16 +23,6 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
     // A watcher missed events because this was full: the reader that makes room tells the hub.
     private bool _somebodyWaits;
 
-    /// <summary>Half of it is free, which is enough to continue with history.</summary>
-    public bool HasRoom
-    {
-        get
-        {
-            lock (_lock)
-                return IsHalfEmpty;
-        }
-    }
-
     private bool IsHalfEmpty => _eventPieces <= budget.MaxPieces / 2 && _bytes <= budget.QueueBytes / 2;
 
     /// <summary>When its reader last took a piece or had none to take, as <see cref="WatchBudget.Round"/>.</summary>
@@ -123,7 +113,7 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
         return copies;
     }
 
-    /// <summary>As <see cref="HasRoom"/>; if there is none, the reader will tell when there is.</summary>
+    /// <summary>Half of it is free, which is enough to continue with history. If not, the reader tells the hub when it is.</summary>
     public bool HasRoomOrWaits()
     {
         lock (_lock)

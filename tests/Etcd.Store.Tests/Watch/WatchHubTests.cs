@@ -13,6 +13,32 @@ namespace Etcd.Store.Tests.Watch;
 
 public class WatchHubTests
 {
+    /// <summary>One of these sizes makes a batch of history fill more than half of the queue, without overflowing it.</summary>
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(150_000)]
+    [InlineData(220_000)]
+    [InlineData(330_000)]
+    public void CatchUp_DrivenOnlyByWakeUps_ReachesThePresent(int queueBytes)
+    {
+        const int Writes = 2100;
+        using var fixture = new StoreFixture(options: new MvccOptions { WatchQueueBytes = queueBytes });
+        using var reader = new WatchReader(fixture.Store.Watches);
+        for (int i = 0; i < Writes; i++)
+            fixture.Put("k", new string('v', 100));
+        (bool isWoken, int events) = (false, 0);
+        fixture.Store.Watches.WorkArrived = () => isWoken = true;
+
+        reader.Stream.Create(new WatchCreate("k"u8.ToArray(), default, StartRevision: 2, WatchId: 0, WatchFlags.None));
+        while (isWoken)
+        {
+            isWoken = fixture.Store.Watches.CatchUpStep();
+            events += reader.ReadEvents().Count;
+        }
+
+        Assert.Equal(Writes, events);
+    }
+
     [Fact]
     public void Watches_MoreThanFit_AreRefusedUntilOthersEnd()
     {

@@ -23,8 +23,6 @@ public sealed class WriteAheadLog : IDisposable
     // counts, or one small write among large ones would have the next 256 KB written twice.
     private const int SmallWriteBytes = 12 * 1024, WritesInMean = 8;
 
-    private const string DraftFolder = "first" + SegmentPipeline.Suffix;
-
     private static int ZeroedBytes => Limit.Of(256 * 1024, least: 4096);
 
     private readonly Lock _gate = new();
@@ -109,7 +107,7 @@ public sealed class WriteAheadLog : IDisposable
         if (Exists(files, directory))
             throw new WalException(WalError.AlreadyExists, $"file already exists: {directory} holds a WAL");
         var name = new SegmentName(0, 0);
-        IFile file = BeginSegment(files, directory, name);
+        IFile file = FirstSegment.Begin(files, directory, name);
         var segments = new SegmentSet();
         segments.Add(new Segment(file, name, Path.Combine(directory, name.ToString())));
         WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0)
@@ -124,14 +122,14 @@ public sealed class WriteAheadLog : IDisposable
             log._records.AppendSnapshot(new WalSnapshot(0, 0));
             log.WritePending();
             log.SyncTail();
-            FinishSegment(files, directory, name, file);
+            FirstSegment.Finish(files, directory, name, file);
             log._pipeline.Prepare();
             return log;
         }
         catch
         {
             log.Dispose();
-            files.DeleteDirectory(Path.Combine(directory, DraftFolder));
+            files.DeleteDirectory(Path.Combine(directory, FirstSegment.DraftFolder));
             throw;
         }
     }
@@ -142,7 +140,7 @@ public sealed class WriteAheadLog : IDisposable
     {
         SegmentName name = new SegmentDirectory(files, from).List().Names.Single();
         to = Path.TrimEndingDirectorySeparator(Path.GetFullPath(to));
-        using IFile source = files.OpenFile(Path.Combine(from, name.ToString()), FileOpenMode.Read), copy = BeginSegment(files, to, name);
+        using IFile source = files.OpenFile(Path.Combine(from, name.ToString()), FileOpenMode.Read), copy = FirstSegment.Begin(files, to, name);
         copy.Preallocate(source.Length);
         byte[] piece = new byte[WriteBytes];
         for (long offset = 0, read; (read = source.Read(offset, piece)) > 0; offset += read)
@@ -151,7 +149,7 @@ public sealed class WriteAheadLog : IDisposable
                 copy.Write(offset, piece.AsSpan(0, (int)read));
         }
         copy.Sync();
-        FinishSegment(files, to, name, copy);
+        FirstSegment.Finish(files, to, name, copy);
     }
 
     /// <summary>Deletes the segments of a log, and nothing else in its directory. Durable when this returns.</summary>
@@ -547,59 +545,5 @@ public sealed class WriteAheadLog : IDisposable
         string advice = isNoSpace ? "; the disk is full" : "";
         return _failure = new WalFailedException(
             $"writing the WAL failed in {_segments.Tail.Path} at offset {_tailOffset}{advice}: {cause.Message}", isNoSpace, cause);
-    }
-
-    /// <summary>The first segment of a log, empty and locked, in a folder where no etcd looks for it.</summary>
-    private static IFile BeginSegment(IFileSystem files, string directory, SegmentName name)
-    {
-        CreateDirectories(files, directory);
-        files.CreateDirectory(Path.Combine(directory, DraftFolder));
-        IFile file = files.OpenFile(Path.Combine(directory, DraftFolder, name.ToString()), FileOpenMode.OpenOrCreate);
-        try
-        {
-            if (!file.TryLock(FileLockKind.OpenFileDescription) || Exists(files, directory))
-                throw new WalException(WalError.Locked, $"fileutil: file already locked: another process is creating {directory}");
-            file.SetLength(0);
-            return file;
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
-        }
-    }
-
-    private static void FinishSegment(IFileSystem files, string directory, SegmentName name, IFile file)
-    {
-        string path = Path.Combine(directory, name.ToString());
-        files.Rename(file.Path, path);
-        try
-        {
-            files.DeleteDirectory(Path.Combine(directory, DraftFolder));
-            files.SyncDirectory(directory);
-        }
-        catch (IOException)
-        {
-            // Without a durable name the log is not there after a power cut, while other members may already count on it.
-            files.DeleteFile(path);
-            throw;
-        }
-    }
-
-    private static void CreateDirectories(IFileSystem files, string directory)
-    {
-        if (files.DirectoryExists(directory) || Path.GetDirectoryName(directory) is not { } parent)
-            return;
-        CreateDirectories(files, parent);
-        files.CreateDirectory(directory);
-        try
-        {
-            files.SyncDirectory(parent);
-        }
-        catch (IOException)
-        {
-            files.DeleteDirectory(directory); // It is empty, and the next attempt would take its name for durable.
-            throw;
-        }
     }
 }

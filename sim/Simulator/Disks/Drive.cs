@@ -7,10 +7,12 @@ namespace Etcd.Simulation.Disks;
 /// <summary>A machine's disk across power cuts, with the faults that were injected since it was switched on.</summary>
 internal sealed class Drive(SimRandom chance)
 {
+    private const int SectorBytes = 512;
+
     private bool _wasFaulty, _onlyKills;
 
     /// <summary>Each power cut replaces it.</summary>
-    public CrashDisk Files { get; set; } = WithDataFolder(new CrashDisk((int)chance.Next()));
+    public CrashDisk Files { get; set; } = Prepare(new CrashDisk((int)chance.Next()));
 
     /// <summary>It is off, or has failed or been full.</summary>
     public bool HasFailed => _wasFaulty || Files.IsOff;
@@ -80,11 +82,11 @@ internal sealed class Drive(SimRandom chance)
 
     public void LosePower(string logDirectory)
     {
-        Files = WithDataFolder(PowerCut.Of(Files, logDirectory, chance));
+        Files = Prepare(PowerCut.Of(Files, logDirectory, chance));
         ForgetFaults();
     }
 
-    public void Wipe() => Files = WithDataFolder(new CrashDisk((int)chance.Next()));
+    public void Wipe() => Files = Prepare(new CrashDisk((int)chance.Next()));
 
     public void Copy(CrashDisk from, string folder)
     {
@@ -99,8 +101,9 @@ internal sealed class Drive(SimRandom chance)
         }
     }
 
-    private static CrashDisk WithDataFolder(CrashDisk disk)
+    private static CrashDisk Prepare(CrashDisk disk)
     {
+        disk.ShortWriteUnit = SectorBytes;
         disk.CreateDirectory("/data");
         disk.SyncDirectory("/");
         return disk;

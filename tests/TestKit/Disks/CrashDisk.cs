@@ -139,6 +139,9 @@ public sealed class CrashDisk : IFileSystem
         }
     }
 
+    /// <summary>A write that finds the disk full ends at a multiple of this. On Linux it ends with a block.</summary>
+    public int ShortWriteUnit { get; set; } = 1;
+
     /// <summary>What <see cref="FreeBytes"/> says, whatever the capacity.</summary>
     public long? ReportedFreeBytes { get; set; }
 
@@ -246,7 +249,8 @@ public sealed class CrashDisk : IFileSystem
                 throw InputOutputError(path);
             long free = CapacityBytes == long.MaxValue ? long.MaxValue : CapacityBytes - Used();
             bool isFull = fault == DiskFault.NoSpace || content.CostOf(offset, bytes.Length) > free;
-            content.Write(offset, isFull ? bytes[..(int)Math.Min(bytes.Length / 2, Math.Max(0, free))] : bytes);
+            long shortEnd = (offset + Math.Min(bytes.Length / 2, free)) / ShortWriteUnit * ShortWriteUnit;
+            content.Write(offset, isFull ? bytes[..(int)Math.Max(shortEnd - offset, 0)] : bytes);
             if (isFull)
                 throw NoSpace(path);
             ThrowIfOff();

@@ -428,6 +428,9 @@ public sealed class Member : IMember, IAsyncDisposable
     /// <summary>For tests, which force commits.</summary>
     internal StoreRooms Rooms => _rooms;
 
+    /// <summary>For the simulator, which looks for leaks.</summary>
+    internal int ReceivedMessages => _inbox.ReceivedMessages;
+
     private bool MayLead => IsReady && !_hasResigned && !IsDiskFull && !Damage.IsDamaged;
 
     public ValueTask<ApplyResult> ProposeAsync(

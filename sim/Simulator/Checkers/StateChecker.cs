@@ -27,7 +27,6 @@ internal sealed class StateChecker(World world)
     private readonly List<KeySpace> _model = world.Former is null ? [KeySpace.Empty] : [];
     private bool _mayForgetCheckpoints = world.Former is not null;
     private int _entriesSinceChange;
-    private ClusterView _formerCluster = ClusterView.Empty;
 
     /// <summary>The state after each index.</summary>
     public IReadOnlyList<KeySpace> Model => _model;
@@ -43,6 +42,9 @@ internal sealed class StateChecker(World world)
 
     /// <summary>The newest membership that any member has applied.</summary>
     public ClusterView Cluster { get; private set; } = ClusterView.Empty;
+
+    /// <summary>The one before the last change, by which a leader may still count.</summary>
+    public ClusterView FormerCluster { get; private set; } = ClusterView.Empty;
 
     public void Applied(SimMember machine, StoreRooms rooms, in Entry entry, in ApplyResult result)
     {
@@ -68,7 +70,7 @@ internal sealed class StateChecker(World world)
         if (_chance.Below(++_entriesSinceChange) == 0)
             CheckCommit(machine, entry);
         if (entry is { Type: EntryType.ConfChange, Term: > 1 })
-            _formerCluster = Cluster;
+            FormerCluster = Cluster;
         Cluster = rooms.Cluster.Current;
         if (entry.Type == EntryType.ConfChange && world.Plan.RemovesDead)
             world.Members.ForEach(each => each.IsBeingRemoved |= Cluster.IsRemoved(each.MemberId));
@@ -174,11 +176,10 @@ internal sealed class StateChecker(World world)
         return logged.Put ?? logged.DeleteRange ?? logged.Txn ?? logged.Compaction ?? logged.LeaseGrant ?? (IMessage?)logged.LeaseRevoke;
     }
 
-    /// <summary>A leader counts by the membership that it has applied, which may be the one before the last change.</summary>
     private void CheckCommit(SimMember machine, Entry entry)
     {
         bool isFounding = entry.Term == 1 || world.Former is not null;
-        if (!isFounding && !HasQuorum(Cluster) && !HasQuorum(_formerCluster))
+        if (!isFounding && !HasQuorum(Cluster) && !HasQuorum(FormerCluster))
             world.Findings.Add("not durable: commit", $"{machine.Name} applies entry {entry.Index}, which no quorum has saved");
 
         bool HasQuorum(ClusterView cluster) => cluster.Voters

@@ -79,7 +79,7 @@ internal sealed class ApiClient(World world, string name)
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
         call.Send(request);
         call.Send(null);
-        GrpcStatus status = await RunTimedAsync(machine, method, call);
+        GrpcStatus status = await RunTimedAsync(machine, method, request, call);
         EtcdError? error = status.IsOk ? null : new EtcdError(status.Code, status.Message);
         IMessage? whole = error is not null ? null : response is RangeStreamResponse merged ? merged.RangeResponse : response;
         if (world.Scheduler.Trace.HasText)
@@ -101,12 +101,14 @@ internal sealed class ApiClient(World world, string name)
         return new(fate, error is null ? response : null, error);
     }
 
-    private async Task<GrpcStatus> RunTimedAsync(SimMember machine, string method, SimCall call)
+    private async Task<GrpcStatus> RunTimedAsync(SimMember machine, string method, IMessage request, SimCall call)
     {
         (TimeSpan began, ulong? term) = (world.Scheduler.Now, LeaderTerm());
         GrpcStatus status = await call.RunAsync();
         if (Slowness == 0 && term is not null && term == LeaderTerm())
             world.Delays.Ended(method, term.Value, began, world.Scheduler.Now, status.IsOk);
+        if (status.IsOk && method.Split('/')[0] is "KV" or "Lease" && !ResponseChecker.IsLocal(request))
+            world.Confirmations.Check(machine, method, began);
         return status;
 
         ulong? LeaderTerm() => machine.Running is { } member && member.LeaderId == member.MemberId ? member.RaftTerm : null;

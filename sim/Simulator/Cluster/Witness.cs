@@ -87,6 +87,8 @@ internal sealed class Witness(World world, SimMember machine)
             _disk.CheckAcknowledgement(message);
     }
 
+    public void Delivered(Message message, TimeSpan sentAt) => world.Confirmations.Delivered(message.From, sentAt);
+
     public void Applied(StoreRooms rooms, in Entry entry, in ApplyResult result)
     {
         using SimProcess.Scope check = SimProcess.Enter(null);

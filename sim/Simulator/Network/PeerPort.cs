@@ -49,8 +49,12 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         bool isDoubled = message.Type != MessageType.Prop && network.Duplicates();
         for (int copies = isDoubled ? 2 : 1; copies > 0; copies--)
         {
-            TimeSpan held = network.HeldFor(self, target);
-            life.Receive(network.Delay(self, target) + held, message.Type.ToString(), () => Deliver(target, bytes));
+            TimeSpan held = network.HeldFor(self, target), sentAt = network.Scheduler.Now;
+            life.Receive(network.Delay(self, target) + held, message.Type.ToString(), () =>
+            {
+                self.Witness?.Delivered(message, sentAt);
+                Deliver(target, bytes);
+            });
             // The sender may give up a stuck connection whose messages still arrive.
             if (held > s_noticesLoss && self.Chance.Chance(2000))
                 process.After(s_noticesLoss, "unreachable", () => Front?.ReportUnreachable(message.To));

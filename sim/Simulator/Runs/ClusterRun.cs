@@ -111,6 +111,8 @@ internal sealed class ClusterRun
         if (!Failed())
             new CalmChecker(_world).Check();
         if (!Failed())
+            new LeakChecker(_world).Check();
+        if (!Failed())
             _world.Managed?.Check();
         if (!Failed())
             _encryption?.Check();

@@ -36,6 +36,7 @@ internal sealed class World
         Leases = new LeaseBook();
         Audit = plan.Audits ? new AuditChecker(Findings) : null;
         Delays = new DelayChecker(Findings);
+        Confirmations = new ConfirmationChecker(this);
         Hashes = new HashChecker(Findings);
         _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
         _world = new SimProcess(scheduler, "world") { Crashed = failure => Findings.Add("simulator", $"{failure}"), IsOutside = true };
@@ -91,6 +92,8 @@ internal sealed class World
     public List<(TimeSpan From, TimeSpan To)> Freezes { get; } = [];
 
     public DelayChecker Delays { get; }
+
+    public ConfirmationChecker Confirmations { get; }
 
     public HashChecker Hashes { get; }
 

@@ -22,6 +22,8 @@ internal sealed class LoopInbox(Action wake, Func<long> maxReceivedBytes)
 
     public BatchQueue<LoopEvent> Events { get; } = new(wake);
 
+    public int ReceivedMessages => _receivedProposals.Messages + _receivedOthers.Messages;
+
     /// <summary>Of the entries in the messages that wait.</summary>
     public long ReceivedBytes => _receivedProposals.Bytes + _receivedOthers.Bytes;
 

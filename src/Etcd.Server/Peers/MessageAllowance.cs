@@ -10,6 +10,8 @@ public sealed class MessageAllowance(int maxMessages, Func<long> maxBytes)
     private int _messages;
     private long _bytes;
 
+    public int Messages => Volatile.Read(ref _messages);
+
     /// <summary>Of the entries in the queue.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 

@@ -64,6 +64,7 @@ internal sealed class MemberLoop
     private readonly ElectionBackoff _backoff;
     private readonly OrderedTransfers _transfers;
     private readonly SoleVoterCommit _soleCommit;
+    private readonly RemovalGate _removals;
     private readonly Vitals _vitals;
     private readonly LogBacklog _backlog;
     private readonly ProposalWindow _window;
@@ -117,6 +118,7 @@ internal sealed class MemberLoop
         _backoff = new ElectionBackoff(raft, options.PreVote);
         (_transfers, _vitals) = (new OrderedTransfers(view), vitals);
         _soleCommit = new SoleVoterCommit(raft, view);
+        _removals = new RemovalGate(raft, _logInbox);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
@@ -257,6 +259,9 @@ internal sealed class MemberLoop
             case LoopEvent.EntriesRead read:
                 _catchUp.EntriesRead(read.MemberId, read.Entries);
                 _raft.ReportEntriesRead(read.MemberId);
+                break;
+            case LoopEvent.Appended appended when ReferenceEquals(appended.Message, LogInbox.SyncMarker):
+                _removals.Synced().ForEach(Send);
                 break;
             case LoopEvent.Appended appended:
                 _backlog.Saved(appended.Message);
@@ -417,8 +422,13 @@ internal sealed class MemberLoop
     {
         if (_view.IsLeader)
             FailPoint.Reach("raftBeforeLeaderSend");
+        _removals.Begin();
         foreach (Message message in ready.Messages)
-            Send(message);
+        {
+            if (_removals.Pass(message) is { } passing)
+                Send(passing);
+        }
+        _removals.End();
         _view.Update(_raft.BasicStatus());
         foreach (ReadState state in ready.ReadStates)
         {

@@ -13,6 +13,9 @@ internal sealed class LogInbox(IOwnerLoop loop)
     private long _ticksSinceMessage = QuietTicks;
     private bool _isSyncWanted;
 
+    /// <summary>An empty one of <see cref="Appends"/>. It has the commit index synced, and returns in order with the others.</summary>
+    public static Message SyncMarker { get; } = new() { Type = MessageType.StorageAppend };
+
     /// <summary>StorageAppend messages of raft: entries and hard state that are to be made durable.</summary>
     public BatchQueue<Message> Appends { get; } = new(() => loop.WakeOrCarry(isBrief: false));
 

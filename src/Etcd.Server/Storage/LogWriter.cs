@@ -145,6 +145,10 @@ internal sealed class LogWriter(
             log.ReleaseLockTo(received);
             FailPoint.Reach("raftAfterWALRelease");
         }
+        else if (appends.Exists(static append => ReferenceEquals(append, LogInbox.SyncMarker)))
+        {
+            log.Sync();
+        }
         foreach (Message append in appends)
             raft.Tell(new LoopEvent.Appended(append));
     }

@@ -8,6 +8,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Store;
 using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 using Etcd.Store.V2;
 
@@ -91,8 +92,9 @@ internal sealed class ProofRun(
     private async Task<(Mark, Summary)?> CaptureAsync()
     {
         StoreRooms rooms = source.Rooms;
-        Summary Summarize() =>
-            new(Hash: 0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, IndexOf(rooms.V2));
+        Summary Summarize() => new(
+            Hash: 0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, IndexOf(rooms.V2),
+            Describe(rooms.Cluster.Current));
         Tuple<Mark, Summary>? captured = await source.CaptureAsync(mark => Tuple.Create(mark, Summarize()), stopping);
         // Compat: the hash of a store without keys counts the records that a compaction has not removed yet.
         if (captured is not var (mark, live) || (rooms.Mvcc.HasCompactionWork && rooms.Mvcc.KeyCount == 0))
@@ -160,7 +162,9 @@ internal sealed class ProofRun(
             scratch = files.OpenFile(ScratchPath, FileOpenMode.ReadWrite);
             files.DeleteFile(ScratchPath); // It stays readable until it is closed.
             state.Kv.ComputeHash(0, out KeyValueHash hash, stopping);
-            return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, IndexOf(state.V2));
+            return new Summary(
+                hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, IndexOf(state.V2),
+                Describe(state.Cluster.Current));
         }
         finally
         {
@@ -218,6 +222,8 @@ internal sealed class ProofRun(
     /// <summary>Without v2 data the index means nothing: a snapshot from Go's newer releases does not carry it on.</summary>
     private static ulong IndexOf(V2Store v2) => v2.HasUserData ? v2.Index : 0;
 
+    private static string Describe(ClusterView cluster) => $"{cluster.Members.Count} and {cluster.Removed.Count} removed";
+
     /// <param name="Hash">As HashKV computes it.</param>
-    private sealed record Summary(uint Hash, long CompactedRevision, ulong AuthRevision, int Leases, ulong V2Index);
+    private sealed record Summary(uint Hash, long CompactedRevision, ulong AuthRevision, int Leases, ulong V2Index, string Members);
 }

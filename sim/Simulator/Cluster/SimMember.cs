@@ -298,6 +298,7 @@ internal sealed class SimMember
             Witness = Witness,
         };
         Process = process;
+        AsGo?.LeaveFiles(this);
         AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) { HasV2Store = NeedsV2 || Chance.Chance(5000) } : null;
         LifeBegan = _scheduler.Now;
         process.Soon("start", () => _ = RunAsync(process));

@@ -92,8 +92,8 @@ internal sealed class Witness(World world, SimMember machine)
     public void Applied(StoreRooms rooms, in Entry entry, in ApplyResult result)
     {
         using SimProcess.Scope check = SimProcess.Enter(null);
-        if (entry.Index != _lastApplied + 1)
-            _batches = 0; // The state was loaded from files.
+        if (entry.Index != _lastApplied + 1 || entry.Type == EntryType.ConfChange)
+            _batches = 0; // The state was loaded from files, or has other members.
         _lastApplied = entry.Index;
         if (entry.Type == EntryType.ConfChange)
             _disk.CheckMembershipChange(entry);
@@ -110,6 +110,7 @@ internal sealed class Witness(World world, SimMember machine)
         if (member.AppliedIndex == _lastApplied && machine is { HasDamage: false, Drive.HasFailed: false } && _chance.Below(++_batches) < 2)
         {
             world.States.CompareKeys(machine.Name, member.Rooms, member.AppliedIndex);
+            machine.Process!.Soon("voters", () => _ = VotersChecker.CheckAsync(machine, member, world.Findings));
             foreach (StoredMember other in member.Cluster.Current.Members.Where(other => other.Id != member.MemberId))
             {
                 if (!machine.Port!.HasPeer(other.Id, other.PeerUrls))

@@ -2,11 +2,15 @@ using Etcd.Protocol.Raft;
 using Etcd.Server;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Peers;
+using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
+using Etcd.TestKit.Disks;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Simulation.Network;
 
-/// <summary>Makes one life of a member act as Go's etcd does around a change of leader.</summary>
+/// <summary>Makes one life of a member act as Go's etcd does around a change of leader, and in its snapshots.</summary>
 internal sealed class GoPeer(string name, Findings findings)
 {
     private readonly HashSet<string> _readContexts = [];
@@ -30,6 +34,18 @@ internal sealed class GoPeer(string name, Findings findings)
         MessageType.HeartbeatResp => message with { Entries = [] },
         _ => message,
     };
+
+    /// <summary>After its life: leaves the newest snapshot file as this release would have written it.</summary>
+    public void LeaveFiles(SimMember machine)
+    {
+        (CrashDisk disk, string log) = (machine.Disk, machine.Options.LogDirectory);
+        if (HasV2Store || machine.Drive.HasFailed || machine.KeySources().Count > 0 || !WriteAheadLog.Exists(disk, log))
+            return;
+        using IDisposable quiet = machine.Drive.HoldFaults();
+        var snapshots = new SnapshotDirectory(disk, machine.Options.SnapDirectory);
+        if (snapshots.LoadNewest(WalReader.NewestSnapshots(disk, log, static (_, _) => { })).Snapshot is { } newest)
+            snapshots.Save(newest with { Data = default });
+    }
 
     /// <summary>Go's leader confirms reads by their context, so one that comes twice can make it serve stale data. Ours numbers its
     /// reads, and cannot show that: the second use itself is the finding.</summary>

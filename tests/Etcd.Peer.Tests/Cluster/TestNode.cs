@@ -61,6 +61,17 @@ internal sealed class TestNode : IAsyncDisposable
         SnapshotAnswerTimeout = TimeSpan.FromSeconds(5),
     };
 
+    /// <summary>For tests in which no time limit is meant to run out.</summary>
+    public static PeerOptions PatientOptions { get; } = new()
+    {
+        DialTimeout = Wait.Limit,
+        ReadTimeout = Wait.Limit,
+        WriteTimeout = Wait.Limit,
+        RedialInterval = QuickOptions.RedialInterval,
+        SnapshotStallTimeout = Wait.Limit,
+        SnapshotAnswerTimeout = Wait.Limit,
+    };
+
     public static async Task<TestNode> StartAsync(ulong id, ulong clusterId = ClusterId, PeerOptions? options = null, EndPoint? endPoint = null)
     {
         var node = new TestNode(id, clusterId, options ?? QuickOptions);

@@ -31,11 +31,25 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
     {
         SlowLine.Require();
         RealTool.Require("faketime", "faketime");
+        await RunAsync(HostKind.OwnDiskAndClock, pki: null);
+    }
+
+    [Fact]
+    public async Task PowerCuts_WhileArchivingWithTls_EveryRevisionIsRestored()
+    {
+        using var pki = new TestPki();
+        await RunAsync(HostKind.VolatileDisk, pki);
+    }
+
+    private async Task RunAsync(HostKind hosts, TestPki? pki)
+    {
         using var cluster = TestCluster.Prepare(
-            Members, Programs.Ours, HostKind.OwnDiskAndClock, "--snapshot-count", "500", "--max-wals", "1", "--max-snapshots", "1",
+            Members, Programs.Ours, hosts, "--snapshot-count", "500", "--max-wals", "1", "--max-snapshots", "1",
             "--bcrypt-cost", "4", "--archive-url", s_url, "--archive-base-interval", "1m", "--archive-proof-interval", "45s");
         await using RealS3 minio = await RealS3.StartMinioAsync(IPAddress.Parse(cluster.Network.Address(TestNetwork.Clients)));
         cluster.Encrypt();
+        if (pki is not null)
+            cluster.UseTls(pki);
         await cluster.StartAllAsync(minio.Environment);
         _environment.AddRange(minio.Environment.Select(static each => $"{each.Key}={each.Value}"));
         _environment.Add($"ETCD_ENCRYPTION_KEY={cluster.EncryptionKey}");

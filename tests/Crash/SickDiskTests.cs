@@ -19,6 +19,25 @@ public sealed class SickDiskTests(ITestOutputHelper output)
         Assert.Equal(1, await CutPowerAsync([plan]));
     }
 
+    /// <summary>The proof that these power cuts lose what was not synced.</summary>
+    [Theory]
+    [InlineData("--unsafe-no-fsync=false", 1)]
+    [InlineData("--unsafe-no-fsync=true", 0)]
+    public async Task PowerCut_RightAfterAWrite_KeepsItOnlyWithSyncs(string flag, int keptKeys)
+    {
+        using TestCluster cluster = await TestCluster.StartAsync(1, Programs.Ours, HostKind.VolatileDisk, flag);
+        MemberProcess member = cluster.Members[0];
+        RealTool.Run("/usr/bin/env", ["sync", "--file-system", member.DataDirectory]).Succeeded();
+        using EtcdClient before = cluster.Connect(member, Wait.Limit), after = cluster.Connect(member, Wait.Limit);
+        await before.Kv.PutAsync("key", "value", CancellationToken.None);
+
+        member.Kill();
+        member.VolatileDisk!.LosePower();
+
+        await cluster.StartAllAsync([]);
+        Assert.Equal(keptKeys, (await after.Kv.RangeAsync("key", CancellationToken.None)).Count);
+    }
+
     [Fact(Explicit = true)]
     public async Task OkToStop_ADiskOfAnIdleClusterBecomesSlow_SaysNo()
     {

@@ -4,7 +4,7 @@ using Etcd.Client;
 namespace Crash.Faults;
 
 /// <summary>Chooses faults by a seed and makes them happen; the cluster repairs them afterwards.</summary>
-/// <remarks>Plain hosts get only the faults of processes and partitions.</remarks>
+/// <remarks>Plain hosts get only the faults of processes and partitions, and hosts with volatile disks only power cuts.</remarks>
 internal sealed class FaultPlan
 {
     /// <summary>Enough to make the database's file grow.</summary>
@@ -31,7 +31,9 @@ internal sealed class FaultPlan
             ("all killed", KillAllAsync),
             ("leader stopped in order", async () => await OnLeaderAsync(static member => member.StopInOrder())),
         ];
-        if (cluster.Members[0].Disk is null)
+        if (cluster.Members[0].VolatileDisk is not null)
+            _kinds = [("power cut of all", () => CutPowerAsync(cluster.Members)), ("power cut of one", () => CutPowerAsync([Any()]))];
+        else if (cluster.Members[0].Disk is null)
             _kinds = [.. _kinds, ("member cut off from its clients", () => OnAnyAsync(member => cluster.Network.Cut(member.Host, TestNetwork.Clients)))];
         else
             _kinds = [.. _kinds, ("slow and lossy network", DisturbAsync), ("disk full", FillDiskAsync), ("clock jumps", JumpAsync)];
@@ -100,6 +102,23 @@ internal sealed class FaultPlan
         foreach (MemberProcess member in _cluster.Members)
             member.Kill();
         return Task.CompletedTask;
+    }
+
+    /// <summary>Slow syncs come first, so that the cut finds writes that are not synced.</summary>
+    private async Task CutPowerAsync(IReadOnlyList<MemberProcess> hit)
+    {
+        foreach (MemberProcess member in hit)
+            member.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(_random.Next(1, 50)));
+        await Task.Delay(_random.Next(1000));
+        // Freezing is quicker than killing, so all members stop at the same moment.
+        foreach (MemberProcess member in hit)
+            member.Freeze();
+        foreach (MemberProcess member in hit)
+        {
+            Assert.True(member.IsRunning, $"{member.Name} has exited\n{_cluster.Logs}");
+            member.Kill();
+            member.VolatileDisk!.LosePower();
+        }
     }
 
     private Task DisturbAsync()

@@ -36,7 +36,9 @@ internal sealed class MemberProcess(int host, TestNetwork network, string dataDi
 
     public string Endpoint => $"{network.Address(host)}:{ClientPort}";
 
-    public string PeerUrl => $"http://{network.Address(host)}:{PeerPort}";
+    public string Scheme { get; set; } = "http";
+
+    public string PeerUrl => $"{Scheme}://{network.Address(host)}:{PeerPort}";
 
     public Uri FailPoints => new($"http://{network.Address(host)}:{FailPointPort}/");
 
@@ -53,7 +55,7 @@ internal sealed class MemberProcess(int host, TestNetwork network, string dataDi
     /// <param name="flags">Further flags.</param>
     public void Start(string program, string initialCluster, IReadOnlyDictionary<string, string> environment, params string[] flags)
     {
-        string clients = $"http://{Endpoint}";
+        string clients = $"{Scheme}://{Endpoint}";
         ProcessStartInfo start = OurProgram.StartInfo("/usr/bin/env", [
             "ip", "netns", "exec", network.Namespace(host),
             .. OurProgram.IsServer(program) ? SystemCallFilter.OfUnit : [], program,

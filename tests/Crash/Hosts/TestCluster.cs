@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using Crash.Faults;
 using Etcd.Client;
@@ -40,6 +41,9 @@ internal sealed class TestCluster : IDisposable
     /// <summary>As <c>--encryption-key</c> takes it; null if the members do not encrypt.</summary>
     public string? EncryptionKey => _environment.GetValueOrDefault("ETCD_ENCRYPTION_KEY");
 
+    /// <summary>For clients; null without <see cref="UseTls"/>.</summary>
+    public SslClientAuthenticationOptions? Tls { get; private set; }
+
     public IReadOnlyList<MemberProcess> Members { get; }
 
     public TestNetwork Network => _network;
@@ -75,6 +79,19 @@ internal sealed class TestCluster : IDisposable
         string path = _folder.Combine("encryption.key");
         File.WriteAllText(path, RandomNumberGenerator.GetHexString(64));
         _environment["ETCD_ENCRYPTION_KEY"] = $"file:{path}";
+    }
+
+    /// <summary>Before the first start: clients use TLS, and peers also show certificates.</summary>
+    public void UseTls(TestPki pki)
+    {
+        TestPair pair = pki.Issue(hosts: [.. Members.Select(static member => member.Address)]);
+        _environment["ETCD_CERT_FILE"] = _environment["ETCD_PEER_CERT_FILE"] = pair.Cert;
+        _environment["ETCD_KEY_FILE"] = _environment["ETCD_PEER_KEY_FILE"] = pair.Key;
+        _environment["ETCD_PEER_TRUSTED_CA_FILE"] = pki.CaFile;
+        _environment["ETCD_PEER_CLIENT_CERT_AUTH"] = "true";
+        Tls = new EtcdClientOptions { Endpoints = Endpoints }.UseTls(pki.CaFile).Tls;
+        foreach (MemberProcess member in Members)
+            member.Scheme = "https";
     }
 
     /// <param name="environment">For this start and all later ones.</param>
@@ -161,6 +178,7 @@ internal sealed class TestCluster : IDisposable
     private EtcdClient Connect(MemberProcess member, TimeSpan requestTimeout, EtcdCredentials credentials) => new(new EtcdClientOptions
     {
         Endpoints = [member.Endpoint],
+        Tls = Tls,
         RequestTimeout = requestTimeout,
         DialTimeout = TimeSpan.FromSeconds(1),
         Credentials = Authenticates ? credentials : null,

@@ -11,6 +11,8 @@ using Etcd.TestKit;
 namespace Etcd.Server.Tests;
 
 /// <summary>A call's thread, raft's loop, the apply loop and a deadline all end the same pooled request, without a lock.</summary>
+[CollectionDefinition(nameof(RaceTests), DisableParallelization = true)]
+[Collection(nameof(RaceTests))]
 public sealed class RaceTests
 {
     [Fact]

@@ -4,6 +4,8 @@ using Etcd.TestKit;
 namespace Etcd.Foundation.Tests.Threading;
 
 /// <summary>The hand-overs that have no lock, and that the simulator replaces or cannot interrupt.</summary>
+[CollectionDefinition(nameof(RaceTests), DisableParallelization = true)]
+[Collection(nameof(RaceTests))]
 public sealed class RaceTests
 {
     [Fact]

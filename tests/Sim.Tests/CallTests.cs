@@ -30,7 +30,7 @@ public sealed class CallTests
         HashSet<string> uncalled = [.. api.Methods.Methods.Select(static method => method.Path.Split('.')[^1])];
         string[] excused = [.. s_excused.SelectMany(static each => each.Methods.Split(' '))];
 
-        foreach (RunPlan plan in PlansWithRareCalls().TakeWhile(_ => uncalled.Count > excused.Length).Take(10))
+        foreach (RunPlan plan in PlansWithRareCalls().TakeWhile(_ => uncalled.Count > excused.Length).Take(40))
             uncalled.ExceptWith(ClusterRun.Run(plan).Calls.Keys);
 
         Assert.Equal(excused.Order(), uncalled.Order());

@@ -96,6 +96,20 @@ public sealed class CrashTests
     }
 
     [Fact]
+    public void Open_CreatorWasKilledBeforeItSyncedTheName_SyncsIt()
+    {
+        var disk = new CrashDisk(1);
+        disk.Fault = static operation => operation.Kind == DiskOperationKind.SyncDirectory ? DiskFault.PowerCut : DiskFault.None;
+        Assert.Throws<PowerCutException>(() => BoltDatabase.Open(disk, Db, Options(true)));
+        disk.EndProgram();
+        disk.Fault = null;
+
+        BoltDatabase.Open(disk, Db, Options(true)).Dispose();
+
+        Assert.True(disk.AfterPowerCut(1, UnsyncedFates.Dropped).FileExists(Db));
+    }
+
+    [Fact]
     public void Open_CreationCutOff_StartsAnEmptyDatabase()
     {
         for (int seed = 0; seed < 60; seed++)

@@ -9,9 +9,9 @@ internal sealed class CommitRelay(ICommitObserver observer, DiskReserve reserve,
     // Committing thread only.
     private bool _isFull;
     private volatile Action<Exception>? _stop;
-    private volatile Exception? _failure;
+    private volatile IOException? _failure;
 
-    /// <summary>What to do about a failed commit; set once the member runs. It is also done for one that failed earlier.</summary>
+    /// <summary>What to do about a failed commit; set once the member runs. It is also done for an earlier disk error.</summary>
     public void OnFailure(Action<Exception> stop)
     {
         _stop = stop;
@@ -46,7 +46,7 @@ internal sealed class CommitRelay(ICommitObserver observer, DiskReserve reserve,
     public void Failed(Exception reason)
     {
         observer.Failed(reason);
-        _failure = reason;
+        _failure = reason as IOException; // A start that meets damage repairs it, and opens the database again.
         _stop?.Invoke(reason);
     }
 }

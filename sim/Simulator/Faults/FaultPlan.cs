@@ -32,6 +32,8 @@ internal static class FaultPlan
         var first = TimeSpan.FromSeconds(plan.Grows && chance.Chance(5000) ? 18 : 0);
         if (chance.Chance(2500))
             series.AddRange([[FaultKind.MoveLeader], [FaultKind.MoveLeader], [FaultKind.MoveLeader, FaultKind.LostAppends]]);
+        if (chance.Chance(2500))
+            series.Add([FaultKind.Resize, FaultKind.SpareLearners, FaultKind.SpareLearners, FaultKind.Replacement]);
         return [.. series.SelectMany((kinds, number) => DrawSeries(plan, number, kinds)).Where(fault => fault.At >= first)];
     }
 

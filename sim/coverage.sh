@@ -7,7 +7,7 @@ coverage=out/coverage
 report_coverage() {
   local status=0
   rm -rf $coverage
-  dotnet tool install coverlet.console --version 3.1.2 --allow-roll-forward --tool-path $coverage/tool >/dev/null
+  dotnet tool install coverlet.console --version 3.1.2 --tool-path $coverage/tool >/dev/null
   run_covered RaftChecks RaftChecks "raft --minutes $1" || status=1
   run_covered Simulator simulator "--no-shrink --minutes $2" || status=1
   list_unreached $coverage/*.info | sort -t: -k1,1 -k2,2n >$coverage/unreached.txt
@@ -19,7 +19,8 @@ report_coverage() {
 run_covered() {
   dotnet build "sim/$1" -c Release --nologo -v quiet || fail "sim/$1 does not build"
   cp -R "sim/$1/bin/Release/net10.0" "$coverage/$1"
-  $coverage/tool/coverlet "$coverage/$1" --target "$coverage/$1/$2" --targetargs "$3" --single-hit --skipautoprops --include-test-assembly \
+  DOTNET_ROLL_FORWARD=Major $coverage/tool/coverlet "$coverage/$1" --target "$coverage/$1/$2" --targetargs "$3" \
+    --single-hit --skipautoprops --include-test-assembly \
     --include '[Etcd.Raft]*' '--include=[simulator]Etcd.'{Raft,Wal,Store,Server}'.*' --format lcov --output "$coverage/$1.info"
 }
 

@@ -18,7 +18,8 @@ public sealed class FaultTests
     public async Task Member_ThatCannotBeDialled_HearsItsPeerAndWarns()
     {
         PeerOptions options = TestNode.QuickOptions with { UnreachedTimeout = TimeSpan.FromMilliseconds(100) };
-        await using TestNode leader = await TestNode.StartAsync(1), hidden = await TestNode.StartAsync(2, options: options);
+        await using TestNode leader = await TestNode.StartAsync(1, options: TestNode.QuickOptions);
+        await using TestNode hidden = await TestNode.StartAsync(2, options: options);
         leader.Network.AddPeer(2, [s_deadUrl]);
         hidden.Network.AddPeer(1, [leader.Url]);
         await leader.WaitForStreamsAsync(hidden);
@@ -29,7 +30,7 @@ public sealed class FaultTests
     [Fact]
     public async Task SlowPeer_TakesNothing_OthersGetEverything()
     {
-        TestNode[] nodes = await TestNode.StartClusterAsync(2);
+        TestNode[] nodes = await TestNode.StartClusterAsync(2, TestNode.QuickOptions);
         TestNode node = nodes[0];
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream slow = await RawStream.OpenAsync(node, StreamKind.Append, from: 7, receiveBufferBytes: 4096);

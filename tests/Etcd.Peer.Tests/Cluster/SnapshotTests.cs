@@ -12,7 +12,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     private TestNode[] _nodes = [];
     private int _released;
 
-    public async ValueTask InitializeAsync() => _nodes = await TestNode.StartClusterAsync(2, TestNode.PatientOptions);
+    public async ValueTask InitializeAsync() => _nodes = await TestNode.StartClusterAsync(2);
 
     public async ValueTask DisposeAsync() => await TestNode.StopAllAsync(_nodes);
 

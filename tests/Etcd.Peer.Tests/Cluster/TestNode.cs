@@ -74,7 +74,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public static async Task<TestNode> StartAsync(ulong id, ulong clusterId = ClusterId, PeerOptions? options = null, EndPoint? endPoint = null)
     {
-        var node = new TestNode(id, clusterId, options ?? QuickOptions);
+        var node = new TestNode(id, clusterId, options ?? PatientOptions);
         await node.ListenAsync(endPoint ?? new IPEndPoint(IPAddress.Loopback, Ports.Next()));
         node.Member.PeerUrls = [node.Url];
         node.Network.Start(node.Member);

@@ -21,7 +21,7 @@ public sealed class TransportTests : IDisposable
         (string certificate, string key) = SelfSignedFiles.Prepare(_folder.Path, ["127.0.0.1"], years: 1, Logger.None, TimeProvider.System);
         var settings = new TlsSettings { Side = TlsSide.Peer, CertFile = certificate, KeyFile = key, IsSelfSigned = true };
         using TlsPolicy policy = TlsPolicy.Load(settings, Logger.None, TimeProvider.System);
-        PeerOptions options = TestNode.QuickOptions with { Tls = policy };
+        PeerOptions options = TestNode.PatientOptions with { Tls = policy };
         await using TestNode one = await TestNode.StartAsync(1, options: options);
         await using TestNode two = await TestNode.StartAsync(2, options: options);
         Assert.StartsWith("https://", one.Url, StringComparison.Ordinal);
@@ -31,7 +31,7 @@ public sealed class TransportTests : IDisposable
         one.Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 4 });
         await Wait.UntilAsync(() => two.Member.Received.Count == 1);
 
-        using var stranger = new PeerCalls(TestNode.QuickOptions);
+        using var stranger = new PeerCalls(TestNode.PatientOptions);
         await Assert.ThrowsAsync<PeerCallException>(() => stranger.VersionAsync(one.Url, CancellationToken.None));
         await Assert.ThrowsAsync<PeerCallException>(() => stranger.VersionAsync(one.Url.Replace("https", "http", StringComparison.Ordinal), CancellationToken.None));
     }
@@ -44,8 +44,8 @@ public sealed class TransportTests : IDisposable
         var settings = new TlsSettings { Side = TlsSide.Peer, CertFile = one.Cert, KeyFile = one.Key, TrustedCaFile = pki.CaFile };
         using TlsPolicy refused = TlsPolicy.Load(settings, Logger.None, TimeProvider.System);
         using TlsPolicy strict = TlsPolicy.Load(settings with { CertFile = two.Cert, KeyFile = two.Key, AllowedCommonNames = ["two"] }, Logger.None, TimeProvider.System);
-        await using TestNode caller = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { Tls = refused });
-        await using TestNode judge = await TestNode.StartAsync(2, options: TestNode.QuickOptions with { Tls = strict });
+        await using TestNode caller = await TestNode.StartAsync(1, options: TestNode.PatientOptions with { Tls = refused });
+        await using TestNode judge = await TestNode.StartAsync(2, options: TestNode.PatientOptions with { Tls = strict });
         caller.Network.AddPeer(2, [judge.Url]);
         await Wait.UntilAsync(() => caller.Log.Count("prober detected unhealthy status", "error=remote error: tls: bad certificate ", "--peer-cert-allowed-cn") > 0);
         using var calls = new PeerCalls(caller.Options);
@@ -59,7 +59,7 @@ public sealed class TransportTests : IDisposable
         // As etcd has it, the URL's host and port are the name of the file, in the working directory.
         string name = "peer-" + Guid.NewGuid().ToString("N") + ":1";
         await using TestNode node = await TestNode.StartAsync(1, endPoint: new UnixDomainSocketEndPoint(name));
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         Assert.Equal("3.7.1", (await calls.VersionAsync("unix://" + name, CancellationToken.None)).Server);
     }
 

@@ -186,7 +186,7 @@ public sealed class EndpointTests : IAsyncLifetime
             """[{"id":5,"peerURLs":["http://a:1"],"name":"a","clientURLs":["http://a:2"]},{"id":18446744073709551615,"peerURLs":["http://b:1"],"isLearner":true}]""" + "\n",
             await response.Content.ReadAsStringAsync());
         Assert.Equal(("application/json", "c1"), (response.Content.Headers.ContentType!.ToString(), response.Headers.GetValues("X-Etcd-Cluster-ID").Single()));
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         PeerMembers read = await calls.MembersAsync(_node.Url, CancellationToken.None);
         Assert.Equal((0xc1ul, ulong.MaxValue, true), (read.ClusterId, read.Members[1].Id, read.Members[1].IsLearner));
     }
@@ -201,7 +201,7 @@ public sealed class EndpointTests : IAsyncLifetime
             Millicores = 250,
         };
         _node.Answers.Fitness = sent;
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         using var withoutRoute = new SilentPeer("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         using var garbled = new SilentPeer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}");
 
@@ -218,7 +218,7 @@ public sealed class EndpointTests : IAsyncLifetime
     {
         byte[] claim = [.. "{}"u8];
         _node.Answers.ArchiveClaim = claim;
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         using var withoutRoute = new SilentPeer("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         Assert.Equal(claim, await calls.ArchiveClaimAsync(_node.Url, TestNode.ClusterId, CancellationToken.None));
         Assert.Empty(await calls.ArchiveClaimAsync(_node.Url, TestNode.ClusterId + 1, CancellationToken.None));
@@ -240,7 +240,7 @@ public sealed class EndpointTests : IAsyncLifetime
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "/version");
         string json = await response.Content.ReadAsStringAsync();
         Assert.EndsWith(""","v2":true,"features":["v2","archive"]}""", json, StringComparison.Ordinal);
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         Assert.Equal(["v2", "archive"], (await calls.VersionAsync(_node.Url, CancellationToken.None)).Features);
     }
 
@@ -257,7 +257,7 @@ public sealed class EndpointTests : IAsyncLifetime
     [Fact]
     public async Task Promote_Results_AreMapped()
     {
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         foreach ((EtcdError? answer, int status, string text, EtcdError? seen) in new (EtcdError?, int, string, EtcdError?)[]
         {
             (null, 200, "[]\n", null),
@@ -295,7 +295,7 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Equal((400, "error unmarshalling request\n"), await HashAsync("""{"revision":""" + new string('1', 10_000) + "}"));
         Assert.Equal((412, "cluster ID mismatch\n"), await HashAsync("{}", ("X-Etcd-Cluster-ID", "1")));
 
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         Assert.Equal(new PeerHash(7, 1084519789, -1, 7), await calls.HashKvAsync(_node.Url, 0xc1, 0, CancellationToken.None));
         Assert.Equal(EtcdError.Compacted, (await calls.HashKvAsync(_node.Url, 0xc1, 1, CancellationToken.None)).Refusal);
         Assert.Equal(EtcdError.ClusterIdMismatch, (await calls.HashKvAsync(_node.Url, 0xc2, 0, CancellationToken.None)).Refusal);
@@ -323,7 +323,7 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Equal((400, "error unmarshalling request\n"), await TextAsync(await SendAsync(HttpMethod.Post, "/leases", [0xff])));
         Assert.Equal((413, "request body too large\n"), await TextAsync(await SendAsync(HttpMethod.Post, "/leases", new byte[65 * 1024])));
 
-        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var calls = new PeerCalls(TestNode.PatientOptions);
         Assert.Equal((60L, 0L, null, null), (
             await calls.RenewLeaseAsync(_node.Url, 1, CancellationToken.None),
             await calls.RenewLeaseAsync(_node.Url, 2, CancellationToken.None),

@@ -123,14 +123,15 @@ public sealed class SnapshotTests : IAsyncLifetime
     public async Task Send_AfterSeveralThatBroke_ArrivesAsIfNothingHadBeen()
     {
         OutgoingSnapshot broken = Snapshot(new byte[1]) with { WriteDatabaseAsync = static (_, _) => throw new IOException("the disk is gone") };
+        int Failures() => _nodes[0].Log.Count("failed to send database snapshot");
         // One is taken only once the last has ended, a moment after its report.
         await Wait.UntilAsync(() =>
         {
             _nodes[0].Network.SendSnapshot(broken);
-            return _nodes[0].Log.Count("failed to send database snapshot") >= 4;
+            return Failures() >= 4;
         });
-        await Wait.UntilAsync(
-            () => _nodes[0].MetricsText.Contains("etcd_network_snapshot_send_failures{To=\"2\"}", StringComparison.Ordinal));
+        await Wait.UntilAsync(() => _nodes[0].MetricsText.Contains(
+            $"etcd_network_snapshot_send_failures{{To=\"2\"}} {Failures()}\n", StringComparison.Ordinal));
         await Wait.UntilAsync(() =>
         {
             _nodes[0].Network.SendSnapshot(Snapshot(new byte[100]));

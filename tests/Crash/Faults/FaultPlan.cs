@@ -110,15 +110,11 @@ internal sealed class FaultPlan
         foreach (MemberProcess member in hit)
             member.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(_random.Next(1, 50)));
         await Task.Delay(_random.Next(1000));
-        // Freezing is quicker than killing, so all members stop at the same moment.
         foreach (MemberProcess member in hit)
-            member.Freeze();
-        foreach (MemberProcess member in hit)
-        {
             Assert.True(member.IsRunning, $"{member.Name} has exited\n{_cluster.Logs}");
-            member.Kill();
+        MemberProcess.KillTogether(hit);
+        foreach (MemberProcess member in hit)
             member.VolatileDisk!.LosePower();
-        }
     }
 
     private Task DisturbAsync()

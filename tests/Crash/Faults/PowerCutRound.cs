@@ -101,11 +101,7 @@ internal sealed class PowerCutRound(TestCluster cluster, string go, PowerCut pla
         }
         foreach (MemberProcess member in cluster.Members.Where(member => member != sick || plan.Chore != Chore.Stop))
             Assert.True(member.IsRunning, $"{member.Name} has exited\n{cluster.Logs}");
-        // Freezing is quicker than killing, so all members stop at the same moment.
-        foreach (MemberProcess member in hit)
-            member.Freeze();
-        foreach (MemberProcess member in hit)
-            member.Kill();
+        MemberProcess.KillTogether(hit);
         await killed.CancelAsync();
         await working.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The calls fail with their member.
     }

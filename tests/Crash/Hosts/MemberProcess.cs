@@ -78,6 +78,15 @@ internal sealed class MemberProcess(int host, TestNetwork network, string dataDi
         WaitForEnd(s_stopLimit);
     }
 
+    /// <summary>Freezing is quicker than killing, so all members stop at the same moment.</summary>
+    public static void KillTogether(IReadOnlyList<MemberProcess> members)
+    {
+        foreach (MemberProcess member in members)
+            member.Freeze();
+        foreach (MemberProcess member in members)
+            member.Kill();
+    }
+
     /// <summary>SIGTERM, without waiting.</summary>
     public void BeginStop() => _process?.BeginStop();
 

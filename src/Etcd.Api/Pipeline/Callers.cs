@@ -68,9 +68,9 @@ public sealed class Callers(IMember member)
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
         ValueTask<Identity> identity = ResolveAsync(call);
-        return identity.IsCompletedSuccessfully && call.Caller is not { Proof: Credentials.Token }
+        return identity.IsCompletedSuccessfully && call.Caller is not { Proof: Credentials.Token } && !NeedsRevision(call, kind)
             ? ProposeAsync(call, kind, request, identity.Result)
-            : ProposeWithTokenAsync(call, kind, request, identity);
+            : ProposeAtRevisionAsync(call, kind, request, identity);
     }
 
     private ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, Identity identity)
@@ -88,19 +88,25 @@ public sealed class Callers(IMember member)
             : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);
     }
 
+    /// <summary>Older releases overlook some of the rights that a transaction needs, but all reject an old revision.</summary>
+    private bool NeedsRevision(Call call, RequestKind kind) =>
+        kind == RequestKind.Txn && call.Caller is { AuthRevision: EveryRevision } && member.MayHaveGoBefore(ClusterVersion.V37);
+
     /// <summary>A change of users or roles that overtakes a request voids its entry, and a managed cluster makes such changes by itself.
-    /// If the token still holds afterwards, the request is proposed again.</summary>
+    /// If the credentials still hold afterwards, the request is proposed again.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<ApplyResult> ProposeWithTokenAsync(
+    private async ValueTask<ApplyResult> ProposeAtRevisionAsync(
         ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> resolving)
     {
-        Identity identity = await resolving;
+        Identity AtRevision(Identity who) => NeedsRevision(call, kind) ? who with { AuthRevision = call.Caller!.ResolvedAt } : who;
+
+        Identity identity = AtRevision(await resolving);
         for (int attempt = 1; ; attempt++)
         {
             ApplyResult result = await ProposeAsync(call, kind, request, identity);
             if (result.Error != EtcdError.AuthOldRevision || attempt == MaxAttempts)
                 return result;
-            Identity renewed = await ResolveAsync(call);
+            Identity renewed = AtRevision(await ResolveAsync(call));
             if (renewed.AuthRevision == identity.AuthRevision)
                 return result;
             identity = renewed;

@@ -19,10 +19,6 @@ internal sealed class DisputedTxn
     /// <summary>Whether a range names a revision. Before 3.7, the other members skip ranges, and write even if one would fail.</summary>
     public bool ReadsAtRevision => OperationsOf(_txn).Any(static operation => operation.RequestRange is { Revision: not 0 });
 
-    /// <summary>Whether it has nothing but nested transactions. Older releases check no rights in those, and so apply it even if a
-    /// change of users or roles has overtaken it.</summary>
-    public bool IsOnlyNested => _txn.Compare.Count == 0 && OperationsOf(_txn).All(static operation => operation.RequestTxn is not null);
-
     /// <param name="request">A valid TxnRequest.</param>
     /// <returns>Null if all releases agree about it.</returns>
     public static DisputedTxn? Find(ReadOnlySpan<byte> request)
@@ -34,16 +30,19 @@ internal sealed class DisputedTxn
         return new(TxnRequest.Parser.ParseFrom(input));
     }
 
-    /// <summary>Adds a comparison of an empty range, which always holds and makes every release check the caller.</summary>
-    public void AddCheckOfCaller(Func<ByteString, bool> mayRead)
+    /// <summary>Older releases check neither rights nor cost in nested transactions, and so apply them even if a change of users or a
+    /// NOSPACE alarm has overtaken the entry. Without comparisons the failure branch never runs, but every release checks it.</summary>
+    public void RepeatNestedWriteInFailureBranch()
     {
-        static IEnumerable<ByteString> KeysOf(TxnRequest txn) => OperationsOf(txn).SelectMany(static one => one.RequestTxn is { } nested
-            ? KeysOf(nested)
-            : [one.RequestPut?.Key ?? one.RequestRange?.Key ?? one.RequestDeleteRange.Key]);
+        static IEnumerable<RequestOp> Flatten(RequestOp one) => one.RequestTxn is { } txn ? OperationsOf(txn).SelectMany(Flatten) : [one];
 
-        // As the end of a range, a zero byte would mean all keys.
-        if (KeysOf(_txn).FirstOrDefault(each => each.Span is not [0] && mayRead(each)) is { } key)
-            _txn.Compare.Add(new Compare { Key = key, RangeEnd = key, Version = 0 });
+        if (_txn.Compare.Count > 0)
+            return;
+        RequestOp[] nested = [.. OperationsOf(_txn).Where(static one => one.RequestTxn is not null).SelectMany(Flatten)];
+        if (Array.Find(nested, static one => one.RequestPut is not null) is { } put)
+            _txn.Failure.Add(new RequestOp { RequestPut = new() { Key = put.RequestPut.Key } });
+        else if (Array.Find(nested, static one => one.RequestDeleteRange is not null) is { } delete)
+            _txn.Failure.Add(delete);
     }
 
     /// <summary>Encodes a transaction without writes that takes the same branches and fails for the same revisions.</summary>

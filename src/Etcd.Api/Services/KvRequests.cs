@@ -167,11 +167,8 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
                 return trial;
             trial.Large?.Dispose();
         }
-        if (txn.IsOnlyNested && member.Auth.Current.Enabled && member.MayHaveGoBefore(ClusterVersion.V37))
-        {
-            Identity caller = await callers.ResolveAsync(call);
-            txn.AddCheckOfCaller(key => member.Auth.Current.CheckRead(caller, key.Span, rangeEnd: default) is null);
-        }
+        if (member.MayHaveGoBefore(ClusterVersion.V37))
+            txn.RepeatNestedWriteInFailureBranch();
         return await callers.ProposeAsync(call, RequestKind.Txn, txn.EncodeForLog());
     }
 

@@ -67,7 +67,8 @@ public class ProcessTests(RealEtcdFixture fixture)
         do
             complaint = await mirror.StandardError.ReadLineAsync(Cancelled);
         while (complaint?.Contains("the source", StringComparison.Ordinal) == true); // A busy machine can take a second, too.
-        Assert.StartsWith("waiting for the destination: context deadline exceeded ", complaint, StringComparison.Ordinal);
+        // The stop may also cut off the response to the first put.
+        Assert.Matches("^waiting for the destination: (context deadline exceeded|rpc error: code = Unavailable) ", complaint);
         await destination.StartAgainAsync();
 
         await UntilCopiedAsync(destination, "copy/b\n2\n");

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
@@ -60,17 +61,27 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
         bool isPinned = view.TryPin();
         Invariant.Holds(isPinned, "a transaction reads a view that nobody has pinned");
         var records = new RangeRecords(view, keysOnly, field);
-        bool hasAll = records.TryLocate(revisions);
-        if (hasAll && !HasRoomFor(records.Bytes))
+        bool staysInStore = false;
+        try
         {
+            if (!records.TryLocate(revisions))
+                return false;
+            if (HasRoomFor(records.Bytes))
+            {
+                records.WriteNext(this, long.MaxValue);
+                return true;
+            }
             records.LeaveBatches();
             (_parts ??= []).Add(new StoredPart(Length, records));
+            staysInStore = true;
             return true;
         }
-        if (hasAll)
-            records.WriteNext(this, long.MaxValue);
-        records.Dispose();
-        return hasAll;
+        finally
+        {
+            Planted.Bug("ResponseKeepsItsPages", ref staysInStore, true);
+            if (!staysInStore)
+                records.Dispose();
+        }
     }
 
     /// <summary>The result of a request that was done, with this response.</summary>

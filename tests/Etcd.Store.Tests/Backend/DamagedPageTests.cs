@@ -1,7 +1,9 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Protocol.Rpc;
 using Etcd.Store.Backend;
 using Etcd.Store.Tests.Mvcc;
+using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Backend;
 
@@ -39,6 +41,21 @@ public sealed class DamagedPageTests
         run?.Dispose();
     }
 
+    /// <summary>While a reader is open, no page that was freed later is used again, and the database grows up to its quota.</summary>
+    [Fact]
+    public void Transaction_ThatReadsADamagedPage_LeavesNoReaderOpen()
+    {
+        var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
+        byte[] txn = new TxnRequest { Success = { new RequestOp { RequestRange = all } } }.ToByteArray();
+        ForEachPage(
+            static store =>
+            {
+                for (int key = 0; key < Puts; key++)
+                    store.Put($"{key}", new string('v', 600));
+            },
+            store => store.Store.ReadOnlyTxn(txn).TakeBody().IsEmpty);
+    }
+
     /// <param name="step">Returns false if the work is done.</param>
     private static void ForEachPage(Action<StoreFixture> prepare, Func<StoreFixture, bool> step)
     {
@@ -57,6 +74,7 @@ public sealed class DamagedPageTests
             RunSteps(() => step(store) && !isReported);
 
             Assert.True(store.Backend.Health == BackendHealth.Ok && CanCommit(store), $"page {page} has ended all commits");
+            Assert.Equal(1, store.Backend.OpenReaders);
             pagesMet += isReported ? 1 : 0;
         }
         Assert.True(pagesMet > 5, $"only {pagesMet} damaged pages were met");

@@ -55,7 +55,8 @@ internal static class DrawnSettings
             CompactHashCheckInterval = chance.Milliseconds(2000, 60_000),
             HoldClusterVersion = Mostly(),
             MaxClusterVersion = Mostly() ? MemberOptions.OwnVersion : chance.OneOf(ClusterVersion.V35, ClusterVersion.V36),
-            LeaseCheckpointInterval = TimeSpan.FromSeconds(chance.OneOf(1, 1, 2, 300)),
+            // No flag sets this one, so all members have the same.
+            LeaseCheckpointInterval = TimeSpan.FromSeconds(SimRandom.For(plan.Seed, "checkpoints").OneOf(1, 1, 2, 300)),
             TokenTtl = chance.Milliseconds(1000, 300_000),
             BcryptCost = 4,
         };

@@ -18,6 +18,10 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
     /// <summary>Seconds left according to the last checkpoint; 0 if there is none.</summary>
     public long CheckpointSeconds { get; set; } = checkpointSeconds;
 
+    /// <summary>The lease was loaded from the database, which has no checkpoints from before cluster version 3.6. Other members may
+    /// still have one in memory, and would start from it as the leader.</summary>
+    public bool MayHaveUnknownCheckpoint { get; set; }
+
     /// <summary>Monotonic time of expiry, or <see cref="Forever"/>.</summary>
     public TimeSpan Expiry { get; private set; } = Forever;
 

@@ -152,7 +152,7 @@ public sealed class Lessor : ILeaseKeys
         {
             if (!_leases.TryGetValue(checkpoint.LeaseId, out LeaseEntry? lease))
                 return;
-            lease.CheckpointSeconds = checkpoint.RemainingSeconds;
+            (lease.CheckpointSeconds, lease.MayHaveUnknownCheckpoint) = (checkpoint.RemainingSeconds, false);
             // After a downgrade, the database may hold a checkpoint although new ones are not stored.
             if (persist || checkpoint.RemainingSeconds == 0)
                 Store(lease, checkpoint.RemainingSeconds);
@@ -267,7 +267,7 @@ public sealed class Lessor : ILeaseKeys
             Planted.Bug("RenewalOvertakesCheckpoint", ref isPending, wrong: false);
             if (isPending)
                 return RenewOutcome.CheckpointPending;
-            if (_options.CheckpointInterval is not null && lease.CheckpointSeconds > 0)
+            if (_options.CheckpointInterval is not null && (lease.CheckpointSeconds > 0 || lease.MayHaveUnknownCheckpoint))
                 return RenewOutcome.NeedsCheckpointReset;
             ttlSeconds = lease.TtlSeconds;
             _counts = _counts with { Renewed = _counts.Renewed + 1 };
@@ -459,7 +459,10 @@ public sealed class Lessor : ILeaseKeys
         {
             Protocol.Leases.Lease record = LeaseRecord.Decode(value);
             long ttlSeconds = Math.Max(record.TTL, _options.MinimumTtlSeconds);
-            _leases[record.ID] = new LeaseEntry(record.ID, ttlSeconds, record.RemainingTTL);
+            _leases[record.ID] = new LeaseEntry(record.ID, ttlSeconds, record.RemainingTTL)
+            {
+                MayHaveUnknownCheckpoint = ttlSeconds > _options.CheckpointInterval?.TotalSeconds,
+            };
         }
     }
 

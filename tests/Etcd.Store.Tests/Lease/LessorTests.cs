@@ -106,6 +106,21 @@ public sealed class LessorTests
     }
 
     [Fact]
+    public void Renew_AfterARestartHasLostTheCheckpoint_ResetsThatOfTheOtherMembers()
+    {
+        Assert.Null(Grant(1, 1000));
+        Assert.Null(Grant(2, 300));
+        _lessor.Checkpoint(new LeaseCheckpoint(1, 100), persist: false, At(900));
+        var restarted = new Lessor(_backend, s_options);
+        restarted.Promote(At(0), TimeSpan.Zero);
+
+        Assert.Equal(RenewOutcome.NeedsCheckpointReset, restarted.Renew(1, At(1), out _));
+        Assert.Equal(RenewOutcome.Renewed, restarted.Renew(2, At(1), out _));
+        restarted.Checkpoint(new LeaseCheckpoint(1, 0), persist: false, At(1));
+        Assert.Equal(RenewOutcome.Renewed, restarted.Renew(1, At(1), out _));
+    }
+
+    [Fact]
     public void Renew_WhileACheckpointIsProposed_WaitsForItAndForItsReset()
     {
         _lessor.Promote(At(0), TimeSpan.Zero);

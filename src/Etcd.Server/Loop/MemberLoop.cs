@@ -209,6 +209,19 @@ internal sealed class MemberLoop
             _raft.Campaign();
     }
 
+    /// <summary>The last voter campaigns as soon as its leader is removed, because its vote also syncs that commit. If a crash came
+    /// first, it would wait for the removed member for ever.</summary>
+    private void FollowMembers(LoopEvent.ConfChanged changed)
+    {
+        bool hadVotingLeader = !_view.IsLeader && _raft.Status().Config.Voters.Contains(_raft.BasicStatus().SoftState.LeaderId);
+        _view.SetVoters(_memberId, _members.Follow(changed));
+        if (hadVotingLeader && _view.IsSoleVoter)
+        {
+            _raft.ForgetLeader();
+            _wantsToLead = true;
+        }
+    }
+
     private void Handle(LoopEvent occurred)
     {
         switch (occurred)
@@ -281,7 +294,7 @@ internal sealed class MemberLoop
                 Deliver(applied.Message.Responses);
                 break;
             case LoopEvent.ConfChanged changed:
-                _view.SetVoters(_memberId, _members.Follow(changed));
+                FollowMembers(changed);
                 break;
             case LoopEvent.LeaderEntryApplied applied:
                 _view.LeaderEntryApplied(applied.Term);

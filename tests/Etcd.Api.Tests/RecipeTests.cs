@@ -1,14 +1,20 @@
+using Etcd.Api.Pipeline;
+using Etcd.Api.Recipes;
 using Etcd.Api.Tests.Support;
 using Etcd.Archive.Forks;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
+using Etcd.Grpc.Server;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
+using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
 using static Etcd.Api.Tests.Support.Requests;
 
 namespace Etcd.Api.Tests;
@@ -175,6 +181,41 @@ public sealed class RecipeTests(ServerFixture fixture) : IClassFixture<ServerFix
         Assert.Equal(first, await NextAsync(observing));
         await Client.CallAsync<ProclaimResponse>(ProclaimPath, new ProclaimRequest { Leader = leader, Value = Bytes(second) });
         Assert.Equal(second, await NextAsync(observing));
+    }
+
+    [Fact]
+    public async Task Campaign_LeaseEndsWhileItWaits_DoesNotWin()
+    {
+        CampaignResponse first = await CampaignAsync("expired", "first");
+        var second = new CampaignRequest { Name = Bytes("expired"), Lease = await GrantAsync() };
+        Task<GrpcStatus> waiting = Client.StatusAsync(CampaignPath, second);
+        await WaitForKeysAsync("expired/", 2);
+
+        foreach (long lease in (long[])[second.Lease, first.Leader.Lease])
+            await Client.CallAsync<LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", new LeaseRevokeRequest { ID = lease });
+
+        Assert.Equal("election: not leader", (await waiting).Message);
+    }
+
+    [Fact]
+    public async Task LeaseOfACall_RenewalFails_IsTriedAgain()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        (var clock, int renewals) = (new FakeTimeProvider(), 0);
+        IMember leaderless = InterceptedMember.Wrap(server.Member, nameof(IMember.RenewLeaseAsync), _ =>
+        {
+            Interlocked.Increment(ref renewals);
+            throw new EtcdException(EtcdError.NoLeader);
+        });
+        var call = new GateCall(LockPath, MethodKind.Unary);
+
+        await using CallSession session = await CallSession.OpenAsync(leaderless, new Callers(leaderless), call, leaseId: 0, clock);
+
+        await Wait.UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(10));
+            return Volatile.Read(ref renewals) > 1;
+        });
     }
 
     private static async Task<string> NextAsync(IStreamCall<IMessage, LeaderResponse> observing) =>

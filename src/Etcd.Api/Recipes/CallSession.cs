@@ -13,7 +13,7 @@ namespace Etcd.Api.Recipes;
 internal sealed class CallSession : IAsyncDisposable
 {
     private const long TtlSeconds = 60;
-    private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(TtlSeconds / 3.0);
+    private static readonly TimeSpan s_renewInterval = TimeSpan.FromSeconds(TtlSeconds / 3.0), s_retryInterval = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _ending = new();
     private Task _renewing = Task.CompletedTask;
@@ -38,26 +38,30 @@ internal sealed class CallSession : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
+        _ending.Cancel();
         await _renewing;
         _ending.Dispose();
     }
 
     private async Task RenewAsync(IMember member, TimeProvider clock)
     {
-        try
+        for (TimeSpan pause = s_renewInterval; ;)
         {
-            using var timer = new PeriodicTimer(s_renewInterval, clock);
-            while (await timer.WaitForNextTickAsync(_ending.Token))
+            try
+            {
+                await Task.Delay(pause, clock, _ending.Token);
                 await member.RenewLeaseAsync(LeaseId, _ending.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // The call is over.
-        }
-        catch (EtcdException)
-        {
-            // There may be no leader for a while. If the lease expires, the caller learns it from the queue.
+                pause = s_renewInterval;
+            }
+            catch (OperationCanceledException)
+            {
+                return; // The call is over.
+            }
+            catch (EtcdException failure)
+            {
+                // There may be no leader for a while. If the lease expires, the caller learns it from the queue.
+                pause = failure.Error == EtcdError.LeaseNotFound ? Timeout.InfiniteTimeSpan : s_retryInterval;
+            }
         }
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Api.Records;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
 using Etcd.Audit.Records;
+using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Elections;
@@ -50,6 +51,12 @@ internal sealed class ElectionService(
             await DeleteOwnAsync(new AfterCall(call), leader);
             throw;
         }
+        // The lease may have run out while its holder waited. Go's etcd overlooks that, and so names two leaders.
+        RangeResponse own = await kv.RangeAsync(call, new RangeRequest { Key = leader.Key, KeysOnly = true, Serializable = true });
+        bool leads = own.Kvs is [var pair] && pair.CreateRevision == leader.Rev;
+        Planted.Bug("ExpiredCandidateWins", ref leads, true);
+        if (!leads)
+            return EtcdError.ElectionNotLeader;
         call.WriteMessage(new CampaignResponse { Header = headers.Create(revision), Leader = leader });
         return GrpcStatus.Ok;
     }

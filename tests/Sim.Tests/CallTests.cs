@@ -12,8 +12,6 @@ public sealed class CallTests
 {
     private static readonly (string Reason, string Methods)[] s_excused =
     [
-        ("they are recipes on keys, which end their sessions on real threads",
-            "Lock/Lock Lock/Unlock Election/Campaign Election/Proclaim Election/Leader Election/Observe Election/Resign"),
         ("other runs call the member below them",
             "Invitations/Invite Certificates/Issue Certificates/Renew Certificates/Rotate Encryption/Rotate Archive/Unfence"),
         ("they only report",
@@ -38,6 +36,7 @@ public sealed class CallTests
 
     private static IEnumerable<RunPlan> PlansWithRareCalls() => Enumerable.Range(1, 100_000)
         .Select(static seed => RunPlan.For((ulong)seed))
-        .Where(static plan => plan is { ChangesUsers: true, Downgrades: true, Members: 3, Grows: false, Preempts: false }
+        .Where(static plan => plan is { ChangesUsers: true, Downgrades: true, TakesLocks: true }
+            and { Members: 3, Grows: false, Preempts: false }
             && plan.Faults.Select(static fault => fault.Kind).ToHashSet().IsSupersetOf([FaultKind.SpareLearners, FaultKind.MoveLeader]));
 }

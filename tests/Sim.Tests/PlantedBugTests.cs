@@ -52,6 +52,10 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.LeaderTakesEveryRepeat), "logged twice")]
     [InlineData(nameof(PlantedBug.ProposesAgainAfterGoLeader), "logged twice")]
     [InlineData(nameof(PlantedBug.ReadContextReused), "read context reused")]
+    [InlineData(nameof(PlantedBug.RaftKeepsItsFirstMembers), "wrong voters")]
+    [InlineData(nameof(PlantedBug.ResponseKeepsItsPages), "leak")]
+    [InlineData(nameof(PlantedBug.StalledLeaderExpiresLeases), "lease: expired at a stalled leader")]
+    [InlineData(nameof(PlantedBug.ExpiredCandidateWins), "lock: wrong owner")]
     public void Bug_IsFoundByASeedThatPassesWithoutIt(string bug, string check)
     {
         RunPlan? failing = Enumerable.Range(1, int.MaxValue)

@@ -4,8 +4,10 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Simulation.Archiving;
+using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
+using Etcd.TestKit.Disks;
 
 namespace Etcd.Simulation.Checkers;
 
@@ -14,7 +16,7 @@ namespace Etcd.Simulation.Checkers;
 /// A rebuilt cluster must have begun timeline 2.</summary>
 internal sealed class ArchiveChecker(World world)
 {
-    private const int RevisionsPerSpan = 3;
+    private const int RevisionsPerSpan = 3, BasesPerSpan = 3;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
 
@@ -23,6 +25,9 @@ internal sealed class ArchiveChecker(World world)
     {
         Objects = world.Former?.Bucket?.Objects ?? new(),
     };
+
+    /// <summary>Only a removed member knew the timeline, and all others ask the operator (docs/adr/0043).</summary>
+    public bool IsOrphaned { get; private set; }
 
     private int OwnTimeline => world.Former is null ? 1 : 2;
 
@@ -53,7 +58,12 @@ internal sealed class ArchiveChecker(World world)
             if (world.Scheduler.Now >= end)
             {
                 IEnumerable<ArchiveProblem> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []);
-                world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
+                IsOrphaned = timelines is [var only] && world.States.Cluster.IsRemoved(only.Head.WriterId)
+                    && world.Members.Where(static each => each.IsWanted).All(LacksClaimAndSaysSo);
+                if (IsOrphaned)
+                    world.Reached.Add("only a removed member knew the timeline");
+                else
+                    world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
                 return;
             }
             world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(1));
@@ -69,6 +79,37 @@ internal sealed class ArchiveChecker(World world)
             for (int i = 0; i < RevisionsPerSpan; i++)
                 CheckRevision(i == 0 ? span.To.Revision : _chance.Between(span.From.Revision, span.To.Revision + 1));
         }
+    }
+
+    /// <summary>Each base must lead to the cluster's whole state, whoever wrote it, and also in the middle of faults.</summary>
+    public void CheckBases()
+    {
+        IReadOnlyList<Timeline> timelines = Restored.Timelines(_bucket.Objects);
+        foreach (RecoverableSpan span in timelines.Where(each => each.Name.Number == OwnTimeline).SelectMany(static own => own.Spans))
+        {
+            try
+            {
+                var target = new RecoveryTarget { Timeline = OwnTimeline, Index = span.To.Index };
+                RecoveryPlan plan = new RecoveryPlanner(_bucket.Objects, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
+                foreach (BaseHeader start in plan.Bases.TakeLast(BasesPerSpan))
+                    CheckRestore(plan with { Bases = [start] });
+            }
+            catch (ArchiveException failure)
+            {
+                world.Findings.Add("archive: not restored", $"index {span.To.Index}: {failure.Message}");
+            }
+        }
+    }
+
+    private static bool LacksClaimAndSaysSo(SimMember machine) =>
+        !machine.Disk.FileExists(Path.Combine(machine.Options.MemberDirectory, Claim.FileName))
+        && machine.Running?.Archive?.Problems.Any(static one => one.Fix.Contains("--archive-take-over", StringComparison.Ordinal)) == true;
+
+    private void CheckRestore(RecoveryPlan plan)
+    {
+        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System) { Keys = new Keyring(world.KeySources) };
+        using Archive.Recovery.ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
+        world.States.CompareRestored($"a restore from base {plan.Bases[0].Name}", state.Rooms, state.Index);
     }
 
     private bool IsCurrent(IReadOnlyList<Timeline> timelines, ulong index) =>

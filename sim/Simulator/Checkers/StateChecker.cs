@@ -26,7 +26,7 @@ internal sealed class StateChecker(World world)
     private readonly Dictionary<ulong, FirstResult> _results = [];
     private readonly List<KeySpace> _model = world.Former is null ? [KeySpace.Empty] : [];
     private bool _mayForgetCheckpoints = world.Former is not null;
-    private int _entriesSinceChange;
+    private int _entriesSinceChange, _loggedIndex;
 
     /// <summary>The state after each index.</summary>
     public IReadOnlyList<KeySpace> Model => _model;
@@ -80,12 +80,14 @@ internal sealed class StateChecker(World world)
 
     public void Published(ulong index)
     {
-        for (int next = (int)PublishedIndex + 1; next <= (int)index && next < _model.Count; next++)
-        {
-            if (_model[next].Revision > _model[next - 1].Revision)
-                world.Log.Add("the model", _model[next].Revision, _model[next].Events, world.Scheduler.Now);
-        }
         PublishedIndex = Math.Max(PublishedIndex, index);
+        // The model lags if a member was killed between storing an entry and reporting it.
+        while (_loggedIndex < Math.Min((int)PublishedIndex, _model.Count - 1))
+        {
+            (KeySpace before, KeySpace after) = (_model[_loggedIndex], _model[++_loggedIndex]);
+            if (after.Revision > before.Revision)
+                world.Log.Add("the model", after.Revision, after.Events, world.Scheduler.Now);
+        }
     }
 
     /// <summary>Whether the stored state at the second index is newer than at the first.</summary>
@@ -104,6 +106,14 @@ internal sealed class StateChecker(World world)
         if (_results.TryGetValue(index, out FirstResult? first) && StoredState.Of(rooms) is var stored && Differ(stored, first.Stored))
             world.Findings.Add("wrong state", $"at index {index}, {whose} has {stored} instead of {first.Stored}");
         CompareKeys(whose, rooms, index);
+    }
+
+    /// <summary>For a restore, which also has the members and the v2 store.</summary>
+    public void CompareRestored(string whose, StoreRooms rooms, ulong index)
+    {
+        if (_results.TryGetValue(index, out FirstResult? first) && ReplayedState.Of(rooms) is var replayed && replayed != first.Replayed)
+            world.Findings.Add("wrong state", $"at index {index}, {whose} has {replayed} instead of {first.Replayed}");
+        CompareDatabase(whose, rooms, index);
     }
 
     /// <summary>Compares the leases, and all keys of the newest, the oldest and one more revision.</summary>
@@ -168,7 +178,8 @@ internal sealed class StateChecker(World world)
         return after;
     }
 
-    private static IMessage? ReadRequest(Entry entry)
+    /// <returns>Null unless the entry changes keys or leases.</returns>
+    public static IMessage? ReadRequest(Entry entry)
     {
         if (entry.Type != EntryType.Normal || entry.Data.IsEmpty || RaftRequestFields.Parse(entry.Data.Span).Form != RaftRequestForm.V3)
             return null;

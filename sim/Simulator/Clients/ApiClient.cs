@@ -87,7 +87,8 @@ internal sealed class ApiClient(World world, string name)
         bool isJudged = !server.IsDead && response switch
         {
             RangeStreamResponse => error != EtcdError.Compacted, // A compaction may overtake the stream.
-            LeaseTimeToLiveResponse or LeaseLeasesResponse => !world.Plan.Preempts, // As in Go, these may show half of an entry.
+            // As in Go, these may show half of an entry.
+            LeaseTimeToLiveResponse or LeaseLeasesResponse => world.Plan is { Preempts: false, DamagesFiles: false },
             _ => true,
         };
         if (isJudged && ResponseChecker.Judge(world.States.Model, (int)oldest, request, whole, error) is { } wrong)

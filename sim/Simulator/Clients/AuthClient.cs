@@ -22,12 +22,15 @@ internal sealed class AuthClient(World world)
         while (!world.LoadIsOver)
         {
             await _root.PauseAsync(Chance.Milliseconds(4, 500));
-            _ = SendAsync($"user{Chance.Below(5) / 4}", $"role{Chance.Below(5) / 4}", $"secret{Chance.Below(5) / 4}");
+            _ = SendAsync(Draw("user"), Draw("role"), Draw("secret"));
             _ = _user.CallAsync<TxnResponse>("KV/Txn", requests.Txn(isReadOnly: false));
             if (_watch is not { IsOpen: true })
                 Watch();
         }
     });
+
+    /// <summary>Mostly the same text, so that requests meet. An empty one is invalid in most of them.</summary>
+    private string Draw(string kind) => Chance.Chance(300) ? "" : $"{kind}{Chance.Below(5) / 4}";
 
     private Task SendAsync(string user, string role, string password)
     {

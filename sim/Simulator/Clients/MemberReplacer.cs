@@ -122,8 +122,11 @@ internal sealed class MemberReplacer(World world)
     private async Task TrySpareLearnersAsync()
     {
         string[] urls = [.. Enumerable.Range(FirstSpareMachine, 3).Select(world.UrlOf)];
-        for (int left = 4; left > 0 && !world.LoadIsOver; left--)
+        for (int left = Attempts; left > 0 && !world.LoadIsOver; left--)
+        {
             await SendAsync(new MemberAddRequest { PeerURLs = { _chance.Pick(urls) }, IsLearner = true });
+            await _client.PauseAsync(_chance.Milliseconds(2, 500));
+        }
         while (world.States.Cluster.Members.FirstOrDefault(member => urls.Contains(member.PeerUrls[0])) is { } spare)
         {
             await SendAsync(_chance.OneOf<IMessage>(

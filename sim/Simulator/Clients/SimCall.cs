@@ -21,7 +21,7 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     private GrpcStatus? _aborted;
 
     public override ServerMethod Method { get; } =
-        api.Methods.TryFind($"/etcdserverpb.{method}", out ServerMethod? found) ? found : throw new ArgumentException(method);
+        api.Methods.TryFind($"/{PackageOf(method)}.{method}", out ServerMethod? found) ? found : throw new ArgumentException(method);
 
     public override ClientConnection Connection => connection;
 
@@ -107,6 +107,13 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     }
 
     public void Dispose() => _end.Dispose();
+
+    private static string PackageOf(string method) => method.Split('/')[0] switch
+    {
+        "Lock" => "v3lockpb",
+        "Election" => "v3electionpb",
+        _ => "etcdserverpb",
+    };
 
     private void EndMessage()
     {

@@ -69,7 +69,8 @@ internal sealed class WatchClient
     {
         string[] keys = [.. new[] { _requests.KeyText(), _requests.KeyText() }.Order(StringComparer.Ordinal)];
         (string key, string? end) = _chance.OneOf<(string, string?)>(
-            ("k/a0", null), ("k/", "l0"), (keys[0], null), (keys[0], keys[1] + "\0"), (keys[0], "\0"), ("\0", "\0"));
+            ("k/a0", null), ("k/", "l0"), (keys[0], null), (keys[0], keys[1] + "\0"), (keys[0], "\0"), ("\0", "\0"),
+            (keys[_chance.Below(2)], keys[1]));
         long from = _chance.OneOf(0, _requests.Revision(), _requests.Revision(), _world.Log.Last + _chance.Magnitude(1, 63));
         var watch = new WatchRecord($"{_client.Process.Name} of {key}", key, end, _chance.Chance(1500), _chance.Chance(4000))
         {
@@ -131,6 +132,12 @@ internal sealed class WatchClient
 
     private void Created(WatchRecord watch, WatchResponse response)
     {
+        if (watch.RangeEnd == watch.Key && watch.Key != "\0")
+        {
+            Fail("empty range accepted", response, unless: response.Canceled);
+            _wanted.Remove(watch);
+            return;
+        }
         if (response.Canceled)
         {
             Fail("rejected", response, unless: response.CancelReason.Contains("duplicate watch ID", StringComparison.Ordinal));

@@ -18,6 +18,7 @@ internal sealed class Witness(World world, SimMember machine)
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, $"witness {machine.Number}");
     private readonly DiskChecker _disk = new(world, machine);
+    private readonly ExpiryChecker _expiries = new(world, machine);
     private (Server.Member? Member, ulong Index) _published;
     private ulong _lastApplied, _acknowledgedTerm;
     private int _acknowledgements, _batches, _syncsUntilDiskCheck;
@@ -77,6 +78,10 @@ internal sealed class Witness(World world, SimMember machine)
         if (message.Type is not (MessageType.Heartbeat or MessageType.HeartbeatResp))
             Notice(message.Reject ? $"{message.Type} that rejects" : message.Type.ToString());
         using SimProcess.Scope check = SimProcess.Enter(null);
+        if (message.Type == MessageType.App && message.Term > world.LastLeader.Term)
+            world.LastLeader = (message.Term, message.From);
+        if (message.Type == MessageType.App)
+            _expiries.Sent(message);
         if (message is { Type: MessageType.Vote or MessageType.VoteResp, Reject: false })
             _disk.CheckVote(message);
         if (message is not { Type: MessageType.AppResp, Reject: false })
@@ -103,6 +108,7 @@ internal sealed class Witness(World world, SimMember machine)
 
     public void TurnEnded()
     {
+        _expiries.TurnEnded();
         if (machine is not { Running: { } member, HasWrongData: false } || _published == (member, member.AppliedIndex))
             return;
         _published = (member, member.AppliedIndex);

@@ -135,4 +135,16 @@ internal enum PlantedBug
 
     /// <summary>etcd issue 20418: a read index is asked for again under its first context.</summary>
     ReadContextReused,
+
+    /// <summary>Raft is not told of membership changes.</summary>
+    RaftKeepsItsFirstMembers,
+
+    /// <summary>A transaction that has read records never lets go of their pages.</summary>
+    ResponseKeepsItsPages,
+
+    /// <summary>The time of leases runs on while the leader applies nothing, and so takes no renewals.</summary>
+    StalledLeaderExpiresLeases,
+
+    /// <summary>A candidate whose lease has expired while it waited is told that it leads.</summary>
+    ExpiredCandidateWins,
 }

@@ -15,7 +15,7 @@ namespace Etcd.Simulation.Runs;
 /// <remarks>A cluster that is rebuilt after a disaster gets a second, shorter run of its own.</remarks>
 internal sealed class ClusterRun
 {
-    private const int Watchers = 3, Lessees = 4, HastyWriters = 3;
+    private const int Watchers = 3, Lessees = 4, HastyWriters = 3, Lockers = 3;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(14);
@@ -39,6 +39,9 @@ internal sealed class ClusterRun
         _encryption = plan.Encrypts ? new EncryptionChecker(_world) : null;
     }
 
+    /// <summary>The run has met one of the product's documented limits (sim/README.md#limits).</summary>
+    private bool NeedsOperator => _world.HasStrandedLastVoter || _archive is { IsOrphaned: true };
+
     /// <param name="text">Where to write what happens; null: nowhere.</param>
     public static RunResult Run(RunPlan plan, TextWriter? text = null)
     {
@@ -50,7 +53,7 @@ internal sealed class ClusterRun
             var first = new ClusterRun(plan, text);
             first.Begin();
             RunResult result = first.Finish();
-            if (result.Findings.Count == 0 && plan.Rebuild != RebuildKind.None)
+            if (result.Findings.Count == 0 && plan.Rebuild != RebuildKind.None && !first.NeedsOperator)
                 result = result.Then(first.LoseAndRebuild(text));
             Limit.Seed = null;
             if (result.Findings.Count == 0 && plan.ChangesLeaders)
@@ -94,7 +97,7 @@ internal sealed class ClusterRun
         _world.Replacer.Grow();
         _world.Faults.Plan();
         RunResult result = Finish();
-        if (!Failed())
+        if (!Failed() && !NeedsOperator)
             checker.CheckEnd();
         return result with { Findings = _world.Findings.All };
     }
@@ -104,8 +107,15 @@ internal sealed class ClusterRun
         _scheduler.RunUntil(_plan.Load, Failed);
         _world.LoadIsOver = true;
         if (!Failed())
+            _archive?.CheckBases();
+        if (!Failed())
             new QuorumChecker(_world).Check();
         Recover();
+        if (_world.HasStrandedLastVoter)
+        {
+            _world.Reached.Add("the last voter missed its leader's removal");
+            return Result(undecided: false);
+        }
         TimeSpan calmSince = WaitForCalm();
         bool undecided = Check(calmSince);
         if (!Failed())
@@ -151,6 +161,8 @@ internal sealed class ClusterRun
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
         _world.Managed?.Init(_world.Members[0]);
         StartClients(Watchers, Lessees);
+        for (int i = 0; i < Lockers && _plan.TakesLocks; i++)
+            new LockClient(i, _world).Start();
         if (_plan.Grows)
             _world.Replacer.Grow();
         _world.Faults.Plan();
@@ -211,20 +223,22 @@ internal sealed class ClusterRun
         // Clients get the answers to their last calls first.
         _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(5), Failed);
         _scheduler.RunUntil(deadline, () => Failed() || HasSettled());
-        if (!Failed() && !HasSettled())
+        if (!Failed() && !HasSettled() && !_world.HasStrandedLastVoter)
             _world.Findings.Add("no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
     }
 
     /// <summary>Waits until one leader has led long enough for all leases to end. It may first hand over to a fitter member.</summary>
-    /// <returns>Since when it has led.</returns>
+    /// <returns>Since when the time of every lease has run.</returns>
     private TimeSpan WaitForCalm()
     {
         TimeSpan since, deadline = _scheduler.Now + s_patience;
         do
         {
-            (since, ulong term) = (_scheduler.Now, _world.States.Term);
+            // With the smallest limit, a new leader spreads the expiries of many leases to three a second.
+            var spread = TimeSpan.FromSeconds((_world.Leader?.Running!.Leases.Count ?? 0) / 3);
+            (since, ulong term) = (_scheduler.Now + spread, _world.States.Term);
             _scheduler.RunUntil(since + s_calm, () => Failed() || _world.States.Term != term);
-            if (since > deadline)
+            if (since - spread > deadline)
                 _world.Findings.Add("leadership does not settle", $"term {term} began long after the last fault");
         }
         while (!Failed() && _scheduler.Now < since + s_calm);

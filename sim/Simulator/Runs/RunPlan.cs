@@ -31,13 +31,15 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>The features are drawn independently, so they would hardly ever all meet without this.</summary>
     public bool HasEverything { get; } = Draw(Seed, "everything", percent: 3);
 
-    public bool Archives => Has("archive", percent: 15);
+    public bool Archives => Has("archive", percent: 20);
 
     public bool Encrypts => Has("encryption", percent: 25);
 
     public bool Audits => Has("audit", percent: 10);
 
     public bool UsesV2 => Has("v2", percent: 20);
+
+    public bool TakesLocks => Has("locks", percent: 25);
 
     public bool ChangesUsers => Has("users", percent: 25);
 

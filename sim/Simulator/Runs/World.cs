@@ -126,6 +126,13 @@ internal sealed class World
 
     public SimMember? Leader => Members.Find(static m => m.Running is { } member && member.LeaderId == member.MemberId);
 
+    /// <summary>The highest term in which a leader has sent entries, and that leader.</summary>
+    public (ulong Term, ulong Id) LastLeader { get; set; }
+
+    /// <summary>The leader of two voters has removed itself, and the other has missed or lost that commit.</summary>
+    public bool HasStrandedLastVoter => States.Cluster.IsRemoved(LastLeader.Id) && States.Cluster.ConfState.Voters is [var last]
+        && Members.Exists(machine => machine.MemberId == last && machine.Running?.Cluster.Current.IsRemoved(LastLeader.Id) == false);
+
     /// <summary>One disk is lost or damaged at a time. A member that none of the others remembers as having run cannot be told from a new
     /// one.</summary>
     public bool CanLoseADisk(SimMember target) =>

@@ -10,6 +10,19 @@ namespace Etcd.Api
     internal sealed class ConcurrentDictionary<TKey, TValue>() : System.Collections.Concurrent.ConcurrentDictionary<TKey, TValue>(
         concurrencyLevel: 1, capacity: 31, EqualityComparer<TKey>.Create(EqualityComparer<TKey>.Default.Equals, static _ => 0))
         where TKey : notnull;
+
+    internal sealed class WakeSignal
+    {
+        private TaskCompletionSource _set = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Set() => _set.TrySetResult();
+
+        public async Task WaitAsync()
+        {
+            await _set.Task;
+            _set = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
 }
 
 namespace Etcd.Api.Pipeline
@@ -34,19 +47,6 @@ namespace Etcd.Api.Watching
     internal sealed class SlowLane
     {
         public YieldAwaitable.YieldAwaiter GetAwaiter() => Task.Yield().GetAwaiter();
-    }
-
-    internal sealed class WakeSignal
-    {
-        private TaskCompletionSource _set = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public void Set() => _set.TrySetResult();
-
-        public async Task WaitAsync()
-        {
-            await _set.Task;
-            _set = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
     }
 
     internal static class Random

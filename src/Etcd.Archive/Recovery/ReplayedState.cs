@@ -24,7 +24,6 @@ public sealed class ReplayedState : IDisposable
     private const int CompactionBatchRecords = 100_000;
 
     private readonly BatchingBackend _backend;
-    private readonly StoreRooms _rooms;
     private readonly StateMachine _machine;
 
     internal ReplayedState(IFileSystem files, string path, ReplayStart start, long pendingBytes, Keyring keys, TimeProvider clock)
@@ -32,10 +31,10 @@ public sealed class ReplayedState : IDisposable
         _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes, Keys = keys }, clock);
         try
         {
-            _rooms = StoreRooms.Open(
+            Rooms = StoreRooms.Open(
                 _backend, new V2Store(), new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds },
                 new MvccOptions { CompactionBatchLimit = CompactionBatchRecords }, new NoTokens(), Bcrypt.DefaultCost, start.MaxLearners);
-            _rooms.LoadSnapshot(start.SnapshotIndex, start.V2Document);
+            Rooms.LoadSnapshot(start.SnapshotIndex, start.V2Document);
             var options = new StateMachineOptions { LocalMemberId = 0, IsConfirmedAddition = Additions.Contains };
             _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, options);
         }
@@ -52,22 +51,24 @@ public sealed class ReplayedState : IDisposable
     /// <summary>What the file is encrypted with; null if it is plain.</summary>
     public DataKey? Key => _backend.Key;
 
-    public MvccStore Kv => _rooms.Mvcc;
+    public MvccStore Kv => Rooms.Mvcc;
 
-    public Lessor Leases => _rooms.Leases;
+    public Lessor Leases => Rooms.Leases;
 
-    public AuthStore Auth => _rooms.Auth;
+    public AuthStore Auth => Rooms.Auth;
 
-    public AlarmStore Alarms => _rooms.Alarms;
+    public AlarmStore Alarms => Rooms.Alarms;
 
-    public Cluster Cluster => _rooms.Cluster;
+    public Cluster Cluster => Rooms.Cluster;
 
-    public V2Store V2 => _rooms.V2;
+    public V2Store V2 => Rooms.V2;
+
+    internal StoreRooms Rooms { get; }
 
     /// <summary>Must have read the later entries before one that <see cref="IsInDoubt"/> is applied.</summary>
     internal ConfirmedAdditions Additions { get; } = new();
 
-    internal long Bytes => _rooms.Bytes + V2.CountHistoryBytes();
+    internal long Bytes => Rooms.Bytes + V2.CountHistoryBytes();
 
     public void Dispose()
     {
@@ -101,7 +102,7 @@ public sealed class ReplayedState : IDisposable
     /// <param name="entry">The stores may keep its data.</param>
     internal void Apply(in Entry entry, long unixNanoseconds)
     {
-        _rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _).Result.Large?.Dispose();
+        Rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _).Result.Large?.Dispose();
         if (_backend.IsFull)
             Commit();
     }

@@ -39,7 +39,9 @@ internal sealed class LeaseWorker(
     /// <summary>Called every <see cref="Interval"/> of a term. It does not wait for what it begins.</summary>
     public void Scan(LeaderTerm term)
     {
-        leaseClock.Follow(view.CommittedIndex, applied.Index);
+        ulong committed = view.CommittedIndex;
+        Planted.Bug("StalledLeaderExpiresLeases", ref committed, 0UL);
+        leaseClock.Follow(committed, applied.Index);
         _ = jobs.AttemptAsync("lease expiry", () => RevokeExpiredAsync(Interlocked.Increment(ref _scans), term));
         _ = jobs.AttemptAsync("lease checkpoints", () => CheckpointAsync(term));
     }

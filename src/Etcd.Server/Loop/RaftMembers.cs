@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 
@@ -27,7 +28,9 @@ internal sealed class RaftMembers(RaftNode raft, ulong founders)
     /// <returns>Raft's configuration afterwards.</returns>
     public ConfState Follow(LoopEvent.ConfChanged applied)
     {
-        if (applied.Index > founders)
+        bool isNews = applied.Index > founders;
+        Planted.Bug("RaftKeepsItsFirstMembers", ref isNews, false);
+        if (isNews)
             Configure(raft, applied.Members);
         return raft.Status().Config;
     }

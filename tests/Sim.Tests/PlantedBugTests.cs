@@ -14,7 +14,7 @@ public sealed class PlantedBugTests
     [Theory, SystemTest]
     [InlineData(nameof(PlantedBug.IndexApartFromEffects), "wrong state")]
     [InlineData(nameof(PlantedBug.IndexAheadOfEffects), "wrong state")]
-    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), "repair without a cause")]
+    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), "wrong state")]
     [InlineData(nameof(PlantedBug.DefragmentationWithoutSync), "boot", Explicit = true)]
     [InlineData(nameof(PlantedBug.LogWithoutSync), "not durable: unreadable")]
     [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), "not durable: unreadable")]

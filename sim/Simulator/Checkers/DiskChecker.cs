@@ -48,7 +48,7 @@ internal sealed class DiskChecker(World world, SimMember machine)
     }
 
     /// <returns>Also true if an injected fault keeps the log from being read.</returns>
-    public bool MayHave(in Entry entry) => ReadSynced()?.Has(entry.Index, entry.Term) ?? true;
+    public bool MayHave(in Entry entry) => !IsRepeatingFirstStart() && (ReadSynced()?.Has(entry.Index, entry.Term) ?? true);
 
     /// <summary>A killed process leaves writes that only the page cache has. A start builds on them, so it must sync them.</summary>
     public void CheckStart() => Read(() =>
@@ -111,6 +111,15 @@ internal sealed class DiskChecker(World world, SimMember machine)
         using (rooms.Mvcc)
             world.States.CompareDatabase($"the disk of {machine.Name}", rooms, backend.ConsistentIndex);
         return (backend.ConsistentIndex, backend.ConsistentTerm);
+    }
+
+    /// <summary>Such a member deletes its log.</summary>
+    private bool IsRepeatingFirstStart()
+    {
+        if (machine is not { Running: null, WasDamaged: false, HasWrongData: false })
+            return false;
+        (CrashDisk disk, string folder) = (machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped), machine.Options.LogDirectory);
+        return !disk.DirectoryExists(folder) || !disk.List(folder).Any(static name => Path.GetExtension(name) == ".wal");
     }
 
     private SavedLog? ReadSynced() => Read(() => ReadLog(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped)));

@@ -19,14 +19,14 @@ internal sealed class ExpiryChecker(World world, SimMember machine)
     {
         (ulong, ulong)? position =
             machine.Running is { } member && member.CommittedIndex > member.AppliedIndex ? (member.RaftTerm, member.AppliedIndex) : null;
-        if (position is null || position != _stalledAt || machine.Process!.PausedUntil > _stalledSince)
+        if (position is null || position != _stalledAt || machine.Delays.LastPauseEnd > _stalledSince)
             (_stalledAt, _stalledSince) = (position, world.Scheduler.Now);
     }
 
     public void Sent(Message append)
     {
         TimeSpan noticed = _stalledSince + s_timeToNotice;
-        if (_stalledAt?.Term != append.Term || world.Scheduler.Now < noticed || machine.Process!.PausedUntil > _stalledSince)
+        if (_stalledAt?.Term != append.Term || world.Scheduler.Now < noticed || machine.Delays.LastPauseEnd > _stalledSince)
             return;
         foreach (LeaseLife lease in world.Leases.Leases.Where(lease => lease.RevokeAsked is null && lease.PromisedUntil > noticed))
         {

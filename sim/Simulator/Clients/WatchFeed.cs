@@ -1,4 +1,6 @@
 using System.Buffers;
+using Etcd.Foundation;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Scheduling;
@@ -10,6 +12,8 @@ namespace Etcd.Simulation.Clients;
 /// <summary>A watch directly on a member's store, which works before the member is ready.</summary>
 internal sealed class WatchFeed
 {
+    private static readonly TimeSpan s_reconnect = TimeSpan.FromMilliseconds(100);
+
     private readonly SimProcess _server;
     private readonly Func<bool> _isRunning;
     private readonly WatchStream _stream;
@@ -48,8 +52,18 @@ internal sealed class WatchFeed
     {
         _drainIsPlanned = false;
         using SimProcess.Scope check = SimProcess.Enter(null);
-        while (_isRunning() && _stream.TryRead(out WatchPiece piece))
-            _deliver(Decode(piece.Stored is null ? piece : _stream.Measure(piece)));
+        try
+        {
+            while (_isRunning() && _stream.TryRead(out WatchPiece piece))
+                _deliver(Decode(piece.Stored is null ? piece : _stream.Measure(piece)));
+        }
+        catch (Exception failure) when (failure is CorruptException or EtcdException)
+        {
+            // Stored events were damaged or compacted, which ends a stream.
+            _drainIsPlanned = true;
+            _stream.Dispose();
+            _server.After(s_reconnect, "watch ends", () => InServer("cancel", () => _deliver(new WatchResponse { Canceled = true })));
+        }
     }
 
     private static WatchResponse Decode(in WatchPiece piece)

@@ -8,8 +8,12 @@ internal sealed class MachineDelays(SimMember machine, Scheduler scheduler, SimP
 {
     private TimeSpan _diskLatency;
 
+    /// <summary>Turns that a pause has put off do not come earlier when the machine heals.</summary>
+    public TimeSpan LastPauseEnd { get; private set; }
+
     public void Pause(TimeSpan time)
     {
+        LastPauseEnd = scheduler.Now + time > LastPauseEnd ? scheduler.Now + time : LastPauseEnd;
         if (machine.Process is { } process)
             process.PausedUntil = scheduler.Now + time;
     }

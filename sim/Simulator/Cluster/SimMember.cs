@@ -378,7 +378,7 @@ internal sealed class SimMember
     /// <summary>Only the archive's last segment and a removed member's last messages may delay a stop.</summary>
     private void OnClosed()
     {
-        TimeSpan took = _scheduler.Now - (_resignedAt > Process!.PausedUntil ? _resignedAt : Process.PausedUntil);
+        TimeSpan took = _scheduler.Now - (_resignedAt > Delays.LastPauseEnd ? _resignedAt : Delays.LastPauseEnd);
         if (_stop!.IsCancellationRequested && Running is { Archive: null } && !IsBeingRemoved && took > s_longestStop)
             _findings.Add("slow stop", $"{Name} took {took} to stop");
         EndRun();

@@ -194,6 +194,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         using (LockCommits())
         {
             Invariant.Holds(!_pending.IsInEntry, "the database cannot be replaced inside an entry");
+            Generation++;
             _pending.Drop();
             ReplaceFile(newFile, writer: null);
             _pending.Applied = DatabaseSchema.ReadPosition(_pending.Pages, File.Path);
@@ -275,18 +276,24 @@ public sealed class BatchingBackend : IBackend, IDisposable
     internal void AppendRecord(Revision revision, bool tombstone, ReadOnlyMemory<byte> value) =>
         _pending.Active.AppendRecord(new Record(revision, tombstone, value));
 
+    /// <summary>How often <see cref="ReplaceDatabase"/> has run. Apply thread, or under the lock of commits.</summary>
+    internal int Generation { get; private set; }
+
     /// <summary>Pins the current view. Any thread; the caller unpins it.</summary>
     /// <exception cref="EtcdException">The database is closed.</exception>
     internal BackendView Pin() => _pending.Pin();
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>
-    /// <returns>False if nothing was deleted: the disk has no room, a defragmentation copies the records, or a page is damaged.</returns>
-    internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
+    /// <param name="generation">Of the database that the earlier batches have swept. In another one, this batch could delete a tombstone
+    /// and leave the put before it, which would bring the key back.</param>
+    /// <returns>False if nothing was deleted: the database was replaced, the disk has no room, a defragmentation copies the records,
+    /// or a page is damaged.</returns>
+    internal bool Sweep(RecordSweep sweep, IRecordJudge judge, int generation)
     {
         try
         {
             using (LockCommits())
-                return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
+                return generation == Generation && !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
         }
         catch (CorruptException) when (Health != BackendHealth.Failed)
         {

@@ -69,7 +69,7 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
     /// <summary>Runs one batch.</summary>
     /// <param name="touchedKeys">Keys that have lost all their old records, in no order, to be compacted in the index as well.</param>
     /// <returns>True if the job is finished.</returns>
-    public bool RunBatch(BatchingBackend backend, int limit, out List<byte[]> touchedKeys)
+    public bool RunBatch(BatchingBackend backend, int generation, int limit, out List<byte[]> touchedKeys)
     {
         _pinned = index.Pin();
         KeyValueHasher before = _hasher;
@@ -84,7 +84,7 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
             touchedKeys = _touched;
             var sweep = new RecordSweep(_next, revision, limit, Bucket.Meta, MetaRecords.FinishedCompaction, MetaRecords.Encode(revision));
             FailPoint.Reach("compactBeforeCommitBatch");
-            bool swept = backend.Sweep(sweep, this);
+            bool swept = backend.Sweep(sweep, this, generation);
             FailPoint.Reach("compactAfterCommitBatch");
             if (!swept)
             {

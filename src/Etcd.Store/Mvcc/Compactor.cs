@@ -22,6 +22,7 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
     private readonly Queue<(byte[] Key, long Revision)> _touched = new();
     private readonly List<KeyValueHash> _hashes = [];
     private readonly List<CompactionJob> _unpublished = [];
+    private readonly int _generation = backend.Generation;
     private long? _putsAtLastBatch;
 
     /// <summary>Hashes of finished compactions, newest revision first.</summary>
@@ -96,7 +97,7 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
         }
         long puts = counts.Puts;
         long limit = Math.Clamp(RecordsPerPut * (puts - (_putsAtLastBatch ?? puts)), batchLimit, batchLimit == MvccOptions.DefaultBatchLimit ? MaxBatchRecords : batchLimit);
-        bool finished = job.RunBatch(backend, (int)limit, out List<byte[]> touched);
+        bool finished = job.RunBatch(backend, _generation, (int)limit, out List<byte[]> touched);
         _putsAtLastBatch = finished ? null : puts;
         lock (_lock)
         {

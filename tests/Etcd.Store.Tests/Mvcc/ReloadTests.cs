@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Backend;
 using Etcd.Store.Tests.Watch;
 using Etcd.Store.Watch;
@@ -48,6 +49,29 @@ public sealed class ReloadTests : IDisposable
         _store.Store.Watches.CatchUpStep();
 
         Assert.Equal(["first", "second", "third"], reader.ReadEvents().Select(static each => each.Kv.Value.ToStringUtf8()));
+    }
+
+    /// <summary>The leader has not removed the put yet. Without its tombstone, the key would be back.</summary>
+    [Fact]
+    public void Compaction_ThatIsHalfDone_LeavesTheReceivedDatabaseAlone()
+    {
+        using var store = new StoreFixture(options: new MvccOptions { CompactionBatchLimit = 1 });
+        store.Put("a", "deleted");
+        store.Delete("a");
+        store.Put("b", "stays");
+        store.Compact(4);
+        store.Backend.CommitNow();
+        store.Disk.Install(Received, store.Disk.ReadAllBytes(BackendFixture.DatabasePath));
+        Assert.True(store.Store.CompactionStep());
+
+        store.Store.Reload(() =>
+        {
+            store.Backend.ReplaceDatabase(Received);
+            store.Store.CompactionStep();
+        });
+        store.FinishCompactions();
+
+        Assert.Empty(store.Range(Request(revision: 0)).Kvs);
     }
 
     public void Dispose() => _store.Dispose();

@@ -29,14 +29,14 @@ public sealed class Callers(IMember member)
     /// <summary>Sets <see cref="Call.Caller"/>. It stays until users or roles change, unless the call may outlast its token.</summary>
     /// <returns>At once, and nobody, while authentication is off.</returns>
     /// <exception cref="EtcdException">The token is invalid.</exception>
-    public ValueTask<Identity> ResolveAsync(Call call)
-    {
-        AuthView view = member.Auth.Current;
-        return !view.Enabled ? new(Identity.None)
-            : call.Caller is { } known && known.ResolvedAt == view.Revision && !known.Proof.HasFlag(Credentials.V2User) && !call.IsLasting
-                ? new(IdentityOf(known))
-            : LookUpAsync(call, view);
-    }
+    public ValueTask<Identity> ResolveAsync(Call call) => ResolveAsync(call, member.Auth.Current);
+
+    /// <summary>For a check against that view. In a later one authentication may be off, and the caller would be nobody.</summary>
+    public ValueTask<Identity> ResolveAsync(Call call, AuthView view) =>
+        !view.Enabled ? new(Identity.None)
+        : call.Caller is { } known && known.ResolvedAt == view.Revision && !known.Proof.HasFlag(Credentials.V2User) && !call.IsLasting
+            ? new(IdentityOf(known))
+        : LookUpAsync(call, view);
 
     /// <summary>Refuses callers without credentials; any user will do.</summary>
     /// <returns>Who it is; nobody while authentication is off.</returns>

@@ -82,7 +82,7 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
     {
         // The view first: an identity that is older than it would be rejected.
         AuthView view = member.Auth.Current;
-        return check(view, await callers.ResolveAsync(call), call);
+        return check(view, await callers.ResolveAsync(call, view), call);
     }
 
     private EtcdError? Validate(RequestOpKind kind, ReadOnlySpan<byte> request) => kind switch

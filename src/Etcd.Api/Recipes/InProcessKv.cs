@@ -109,7 +109,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     {
         AuthView view = member.Auth.Current;
         EtcdError? refusal =
-            view.Enabled ? view.CheckRead(await callers.ResolveAsync(call), key.Span, rangeEnd.Span) : PasswordPort.Check(call, view);
+            view.Enabled ? view.CheckRead(await callers.ResolveAsync(call, view), key.Span, rangeEnd.Span) : PasswordPort.Check(call, view);
         return refusal is null ? view : throw new EtcdException(refusal);
     }
 

@@ -114,7 +114,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         bool isOpen = barrier.IsCompletedSuccessfully;
         // The common case, one voter and a caller who is known here, needs no state machine.
         AuthView view = member.Auth.Current;
-        ValueTask<Identity> caller = isOpen && view.Enabled ? callers.ResolveAsync(call) : default;
+        ValueTask<Identity> caller = isOpen && view.Enabled ? callers.ResolveAsync(call, view) : default;
         if (!isOpen)
             return FinishRangeAsync(call, request, barrier, caller: null, range.RangeEnd.IsEmpty, isLong);
         if (!caller.IsCompletedSuccessfully || isLong)

@@ -25,7 +25,7 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
         if (!RangeRequestFields.Parse(call.Message.Span).Serializable)
             await member.ReadBarrierAsync(call.CancellationToken);
         AuthView view = member.Auth.Current;
-        if (view.Enabled && KeyPermissions.CheckRange(view, await callers.ResolveAsync(call), call.Message.Span) is { } denied)
+        if (view.Enabled && KeyPermissions.CheckRange(view, await callers.ResolveAsync(call, view), call.Message.Span) is { } denied)
             return denied;
         RangeStream stream = member.Kv.OpenRangeStream(call.Message, options.MaxRequestBytes);
         while (!stream.IsFinished)

@@ -39,7 +39,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
             return new WatchPermit(PasswordPort.Check(call, view), view, null);
         try
         {
-            Identity identity = await callers.ResolveAsync(call);
+            Identity identity = await callers.ResolveAsync(call, view);
             return new WatchPermit(view.CheckRead(identity, key.Span, rangeEnd.Span), view, OwnerOf(identity, view));
         }
         catch (EtcdException refusal)
@@ -136,7 +136,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     {
         try
         {
-            return (OwnerOf(await callers.ResolveAsync(call), view), null);
+            return (OwnerOf(await callers.ResolveAsync(call, view), view), null);
         }
         catch (EtcdException refusal)
         {

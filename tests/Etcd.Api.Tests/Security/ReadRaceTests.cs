@@ -1,5 +1,7 @@
 using System.Threading.Tasks.Sources;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Tests.Support;
+using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using static Etcd.Api.Tests.Support.Requests;
@@ -16,6 +18,21 @@ public sealed class ReadRaceTests
             through: static member => InterceptedMember.Wrap(member, nameof(IMember.ReadBarrierAsync), static _ => new ValueTask(new OpensAfterOneLook(), 0)));
         RangeResponse response = await server.Client.CallAsync<RangeResponse>(RangePath, Get("app/a"), server.Ann);
         Assert.Equal(0, response.Count);
+    }
+
+    [Fact]
+    public async Task Right_AuthenticationIsSwitchedOffDuringTheCheck_StillKnowsItsCaller()
+    {
+        await using SecuredServer on = await SecuredServer.StartAsync();
+        await using ApiServer off = await ApiServer.StartAsync();
+        for (int looks = 1; looks <= 3; looks++)
+        {
+            int left = looks;
+            IMember member = InterceptedMember.Wrap(on.Server.Member, "get_Auth", real => left-- > 0 ? real.Auth : off.Member.Auth);
+            var rights = new Rights(member, new Callers(member), new ApiOptions(), TimeProvider.System);
+
+            Assert.Null(await rights.Root(new GateCall(PutPath, MethodKind.Unary, null, on.Root)));
+        }
     }
 
     private sealed class OpensAfterOneLook : IValueTaskSource

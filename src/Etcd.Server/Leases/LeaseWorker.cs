@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
@@ -101,6 +102,9 @@ internal sealed class LeaseWorker(
         }
         catch (Exception problem) when (problem is not (OperationCanceledException or InvariantException))
         {
+            // Raft drops proposals during a transfer of leadership, which may fail.
+            if (request is LeaseRevokeRequest revocation && (problem as EtcdException)?.Error == EtcdError.NotLeader)
+                leases.RevocationDropped(revocation.ID, leaseClock.Now + (Interval / 2));
             log.Warn(failure, about, ("error", problem.Message));
             return false;
         }

@@ -358,6 +358,16 @@ public sealed class Lessor : ILeaseKeys
         return expired;
     }
 
+    /// <summary>The revocation of an expired lease never got into the log, so it need not wait for the retry interval.</summary>
+    public void RevocationDropped(long leaseId, TimeSpan retryAt)
+    {
+        lock (_lock)
+        {
+            if (_leases.TryGetValue(leaseId, out LeaseEntry? lease) && lease.Expiry <= retryAt)
+                _expiries.AddOrMove(lease, retryAt);
+        }
+    }
+
     /// <summary>Checkpoints to propose now, each at most once until it was applied. Renewals of their leases wait for
     /// <see cref="SettleCheckpoints"/>.</summary>
     public List<LeaseCheckpoint> DueCheckpoints(TimeSpan now, int maximum = 1000)

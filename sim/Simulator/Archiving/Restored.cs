@@ -19,12 +19,17 @@ internal sealed record Restored(long Revision, IReadOnlyList<KeyValue> Keys)
     public static IReadOnlyList<Timeline> Timelines(IObjectStore store) => Timeline.ReadAllAsync(store, default).GetAwaiter().GetResult();
 
     /// <inheritdoc cref="Timelines"/>
+    public static RecoveryPlan Plan(IObjectStore store, RecoveryTarget target) =>
+        new RecoveryPlanner(store, Timelines(store)).PlanAsync(target, default).GetAwaiter().GetResult();
+
+    public static ReplayedState Replay(RecoveryPlan plan, Keyring keys) =>
+        new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System) { Keys = keys }.RunAsync(default).GetAwaiter().GetResult();
+
+    /// <inheritdoc cref="Timelines"/>
     /// <exception cref="ArchiveException">The archive does not give it.</exception>
     public static Restored From(IObjectStore store, RecoveryTarget target, Keyring? keys = null)
     {
-        RecoveryPlan plan = new RecoveryPlanner(store, Timelines(store)).PlanAsync(target, default).GetAwaiter().GetResult();
-        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System) { Keys = keys ?? Keyring.None };
-        using ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
+        using ReplayedState state = Replay(Plan(store, target), keys ?? Keyring.None);
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
         if (state.Kv.Range(all.ToByteArray(), out RangeReply? reply) is { } refusal)
             throw new EtcdException(refusal);

@@ -7,7 +7,6 @@ using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.TestKit.Disks;
 
 namespace Etcd.Simulation.Checkers;
 
@@ -90,7 +89,7 @@ internal sealed class ArchiveChecker(World world)
             try
             {
                 var target = new RecoveryTarget { Timeline = OwnTimeline, Index = span.To.Index };
-                RecoveryPlan plan = new RecoveryPlanner(_bucket.Objects, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
+                RecoveryPlan plan = Restored.Plan(_bucket.Objects, target);
                 foreach (BaseHeader start in plan.Bases.TakeLast(BasesPerSpan))
                     CheckRestore(plan with { Bases = [start] });
             }
@@ -107,8 +106,7 @@ internal sealed class ArchiveChecker(World world)
 
     private void CheckRestore(RecoveryPlan plan)
     {
-        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System) { Keys = new Keyring(world.KeySources) };
-        using Archive.Recovery.ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
+        using Archive.Recovery.ReplayedState state = Restored.Replay(plan, new Keyring(world.KeySources));
         world.States.CompareRestored($"a restore from base {plan.Bases[0].Name}", state.Rooms, state.Index);
     }
 

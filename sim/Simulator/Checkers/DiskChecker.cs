@@ -114,13 +114,8 @@ internal sealed class DiskChecker(World world, SimMember machine)
     }
 
     /// <summary>Such a member deletes its log.</summary>
-    private bool IsRepeatingFirstStart()
-    {
-        if (machine is not { Running: null, WasDamaged: false, HasWrongData: false })
-            return false;
-        (CrashDisk disk, string folder) = (machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped), machine.Options.LogDirectory);
-        return !disk.DirectoryExists(folder) || !disk.List(folder).Any(static name => Path.GetExtension(name) == ".wal");
-    }
+    private bool IsRepeatingFirstStart() => machine is { Running: null, WasDamaged: false, HasWrongData: false }
+        && !WriteAheadLog.Exists(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped), machine.Options.LogDirectory);
 
     private SavedLog? ReadSynced() => Read(() => ReadLog(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped)));
 

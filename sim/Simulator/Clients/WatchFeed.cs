@@ -14,6 +14,7 @@ internal sealed class WatchFeed
 {
     private static readonly TimeSpan s_reconnect = TimeSpan.FromMilliseconds(100);
 
+    private readonly SimMember _machine;
     private readonly SimProcess _server;
     private readonly Func<bool> _isRunning;
     private readonly WatchStream _stream;
@@ -24,7 +25,7 @@ internal sealed class WatchFeed
     /// <param name="deliver">Called in the member's process, in order.</param>
     public WatchFeed(SimMember target, Action<WatchResponse> deliver)
     {
-        (_server, _deliver) = (target.Process!, deliver);
+        (_machine, _server, _deliver) = (target, target.Process!, deliver);
         Member member = target.Running!;
         _isRunning = () => target.Running == member;
         _stream = member.Kv.Watches.OpenStream(PlanDrain);
@@ -57,7 +58,7 @@ internal sealed class WatchFeed
             while (_isRunning() && _stream.TryRead(out WatchPiece piece))
                 _deliver(Decode(piece.Stored is null ? piece : _stream.Measure(piece)));
         }
-        catch (Exception failure) when (failure is CorruptException or EtcdException)
+        catch (Exception failure) when (failure is EtcdException || (failure is CorruptException && _machine.WasDamaged))
         {
             // Stored events were damaged or compacted, which ends a stream.
             _drainIsPlanned = true;

@@ -16,10 +16,17 @@ internal sealed class FeedChecker(SimRandom chance, Findings findings)
 
     private readonly Dictionary<ulong, Entry> _entries = [];
     private readonly Dictionary<string, ulong> _indexOfRequest = [];
+    private readonly Dictionary<string, DateTimeOffset> _latestStart = [];
 
     /// <summary>In a turn of the member's process, when it has started.</summary>
     public void Follow(SimMember machine)
     {
+        // Request ids begin at the time of the start, so a member whose clock was set back may repeat one.
+        DateTimeOffset now = machine.Clock!.GetUtcNow();
+        if (now < _latestStart.GetValueOrDefault(machine.Name).AddMilliseconds(10))
+            _indexOfRequest.Clear();
+        else
+            _latestStart[machine.Name] = now;
         if (!machine.HasWrongData)
             _ = FollowAsync(machine.Name, machine.Running!, machine.Clock!);
     }

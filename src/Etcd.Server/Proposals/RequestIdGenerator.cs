@@ -5,8 +5,8 @@ namespace Etcd.Server.Proposals;
 /// bits 63..48              bits 47..8                          bits 7..0
 /// low bits of member id    milliseconds since 1970 at start    counter, runs over into the time
 /// </code>
-/// After a restart the ids are higher than all before it, unless the member has made more than 256 requests per millisecond on average.
-/// Thread-safe. Format: docs/formats/disk.md#ids.</remarks>
+/// After a restart the ids are higher than all before it, unless the clock was set back, or the member has made more than 256 requests per
+/// millisecond on average. Thread-safe. Format: docs/formats/disk.md#ids.</remarks>
 public sealed class RequestIdGenerator
 {
     private const int MemberShift = 48, TimeShift = 8;

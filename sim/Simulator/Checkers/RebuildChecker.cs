@@ -37,7 +37,9 @@ internal sealed class RebuildChecker(Disaster lost, World world)
         }
         Task? clearing = null;
         _process.Soon("clear", () => clearing = ClearAsync());
-        if (Await(() => clearing is { IsCompleted: true }, "it takes no write"))
+        // The only member may have crashed since its response.
+        bool IsServed() => world.Members.Any(static machine => machine.Running is { IsReady: true });
+        if (Await(() => clearing is { IsCompleted: true } && IsServed(), "it takes no write"))
             world.Log.BeginAfter(world.Members.Max(static machine => machine.Running?.Kv.CurrentRevision ?? 0));
     }
 

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Requests;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Google.Protobuf;
@@ -20,7 +21,7 @@ internal sealed class RandomClient
     public RandomClient(int number, World world)
     {
         (_world, _client) = (world, new ApiClient(world, $"random{number}"));
-        (_chance, _requests) = (_client.Chance, new RandomRequests(world, _client.Chance));
+        (_chance, _requests) = (_client.Chance, world.NewRequests(_client.Chance));
         _client.Slowness = _chance.OneOf(0, 1000, 5000);
     }
 

@@ -2,6 +2,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Checkers;
+using Etcd.Simulation.Requests;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using static Etcd.Protocol.Rpc.WatchCreateRequest.Types;
@@ -28,7 +29,7 @@ internal sealed class WatchClient
     public WatchClient(int number, World world)
     {
         (_world, _client) = (world, new ApiClient(world, $"watcher{number}"));
-        (_chance, _requests) = (_client.Chance, new RandomRequests(world, _client.Chance));
+        (_chance, _requests) = (_client.Chance, world.NewRequests(_client.Chance));
         _client.Slowness = _chance.OneOf(0, 200, 2000);
     }
 

@@ -8,8 +8,10 @@ using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
 using Etcd.Simulation.Managed;
+using Etcd.Simulation.Model;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Rebuilding;
+using Etcd.Simulation.Requests;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Auth;
 using Etcd.TestKit.Histories;
@@ -120,6 +122,12 @@ internal sealed class World
 
     public SimProcess NewClientProcess(string name) =>
         new(Scheduler, name) { Crashed = exception => Findings.Add("simulator", $"{name}: {exception}") };
+
+    public RandomRequests NewRequests(SimRandom chance) => new(Plan.Seed, () =>
+    {
+        KeySpace newest = States.Model is [.., var last] ? last : KeySpace.Empty;
+        return new KnownState(Log.Last, newest.Compacted, newest.Keys);
+    }, chance);
 
     /// <summary>Any machine, running or not.</summary>
     public SimMember PickMember(SimRandom chance) => chance.Pick(Members);

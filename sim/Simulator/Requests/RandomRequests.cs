@@ -1,25 +1,25 @@
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Model;
-using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Google.Protobuf;
 using static Etcd.Protocol.Rpc.Compare.Types;
 using static Etcd.Protocol.Rpc.RangeRequest.Types;
+using static Google.Protobuf.ByteString;
 
-namespace Etcd.Simulation.Clients;
+namespace Etcd.Simulation.Requests;
 
 /// <summary>Draws requests on keys in all their forms, valid or not. They write only below <c>x/</c>, which sorts after the keys of the
 /// other clients.</summary>
-internal sealed class RandomRequests(World world, SimRandom chance)
+/// <remarks>tests/Differential compiles this folder too, and sends the same requests to Go's etcd.</remarks>
+/// <param name="seed">Generators with the same seed share their keys.</param>
+internal sealed class RandomRequests(ulong seed, Func<KnownState> state, SimRandom chance)
 {
     private const long FirstLease = 9_000_000;
 
-    private readonly int _keys = SimRandom.For(world.Plan.Seed, "keys").Magnitude(4, 255);
-    private readonly int _keyPadding = SimRandom.For(world.Plan.Seed, "key sizes").OneOf(0, 0, 30, 240, 300);
+    private readonly int _keys = SimRandom.For(seed, "keys").Magnitude(4, 255);
+    private readonly int _keyPadding = SimRandom.For(seed, "key sizes").OneOf(0, 0, 30, 240, 300);
     private readonly int _mostValueBytes = chance.Magnitude(16, 8000);
     private readonly int _ranges = chance.Magnitude(500, 7000);
-
-    private KeySpace Newest => world.States.Model is [.., var last] ? last : KeySpace.Empty;
 
     public string KeyText() => KeyText(chance.Below(_keys));
 
@@ -27,7 +27,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
 
     /// <summary>Mostly near the newest or the compacted revision, on either side.</summary>
     public long Revision() =>
-        Math.Max(1, chance.OneOf(world.Log.Last + 2 - chance.Magnitude(1, 127), Newest.Compacted + chance.Between(-1, 3)));
+        Math.Max(1, chance.OneOf(state().Revision + 2 - chance.Magnitude(1, 127), state().Compacted + chance.Between(-1, 3)));
 
     public RangeRequest Range()
     {
@@ -45,7 +45,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
             MinCreateRevision = Maybe(600, Revision()),
             MaxCreateRevision = Maybe(600, Revision()),
         };
-        (range.Key, range.RangeEnd) = chance.Chance(1500) ? (KvCodec.Bytes("\0"), KvCodec.Bytes("\0")) : Keys(ranges: 7000);
+        (range.Key, range.RangeEnd) = chance.Chance(1500) ? (CopyFromUtf8("\0"), CopyFromUtf8("\0")) : Keys(ranges: 7000);
         return range;
     }
 
@@ -55,7 +55,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
         return new PutRequest
         {
             Key = Keys(ranges: 0).Key,
-            Value = ignoresValue && !isInvalid ? ByteString.Empty : Value(),
+            Value = ignoresValue && !isInvalid ? Empty : Value(),
             Lease = ignoresLease && !isInvalid ? 0 : Maybe(2500, Lease()),
             IgnoreValue = ignoresValue,
             IgnoreLease = ignoresLease,
@@ -85,7 +85,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
     private Compare Comparison()
     {
         (ByteString key, ByteString end) = Keys(ranges: 2500);
-        Protocol.Kv.KeyValue near = Newest.Keys[Ranges.Find(Newest.Keys, key, end)].FirstOrDefault() ?? new();
+        Protocol.Kv.KeyValue near = state().Keys[Ranges.Find(state().Keys, key, end)].FirstOrDefault() ?? new();
         Compare compare = chance.Below(5) switch
         {
             0 => new() { Target = CompareTarget.Version, Version = near.Version + chance.Between(-1, 2) },
@@ -102,7 +102,7 @@ internal sealed class RandomRequests(World world, SimRandom chance)
     {
         int first = chance.Below(_keys);
         string end = !chance.Chance(ranges) ? "" : chance.Chance(1000) ? "\0" : KeyText(first + chance.Magnitude(1, 31) - chance.Below(3));
-        return (KvCodec.Bytes(chance.Chance(30) ? "" : KeyText(first)), KvCodec.Bytes(end));
+        return (CopyFromUtf8(chance.Chance(30) ? "" : KeyText(first)), CopyFromUtf8(end));
     }
 
     /// <summary>Neighbours differ only after their padding, so that the index has long separators and several levels.</summary>
@@ -110,8 +110,8 @@ internal sealed class RandomRequests(World world, SimRandom chance)
 
     /// <summary>Some values are mostly zeros, which in a file look like sectors that were never written.</summary>
     private ByteString Value() => chance.Chance(300)
-        ? ByteString.Empty
-        : KvCodec.Bytes($"{chance.Below(1_000_000)}".PadRight(chance.Magnitude(4, _mostValueBytes), chance.OneOf('v', 'w', '\0')));
+        ? Empty
+        : CopyFromUtf8($"{chance.Below(1_000_000)}".PadRight(chance.Magnitude(4, _mostValueBytes), chance.OneOf('v', 'w', '\0')));
 
     private long Maybe(int perTenThousand, long value) => chance.Chance(perTenThousand) ? value : 0;
 

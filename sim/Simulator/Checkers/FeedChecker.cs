@@ -16,17 +16,17 @@ internal sealed class FeedChecker(SimRandom chance, Findings findings)
 
     private readonly Dictionary<ulong, Entry> _entries = [];
     private readonly Dictionary<string, ulong> _indexOfRequest = [];
-    private readonly Dictionary<string, DateTimeOffset> _latestStart = [];
+    private readonly List<(string Name, TimeSpan Skew, DateTimeOffset Time)> _starts = [];
+    private bool _idsMayRepeat;
 
     /// <summary>In a turn of the member's process, when it has started.</summary>
     public void Follow(SimMember machine)
     {
         // Request ids begin at the time of the start, so a member whose clock was set back may repeat one.
         DateTimeOffset now = machine.Clock!.GetUtcNow();
-        if (now < _latestStart.GetValueOrDefault(machine.Name).AddMilliseconds(10))
-            _indexOfRequest.Clear();
-        else
-            _latestStart[machine.Name] = now;
+        _idsMayRepeat |= _starts.Exists(earlier =>
+            earlier.Name == machine.Name && earlier.Skew != machine.Skew && Math.Abs((now - earlier.Time).TotalMilliseconds) < 50);
+        _starts.Add((machine.Name, machine.Skew, now));
         if (!machine.HasWrongData)
             _ = FollowAsync(machine.Name, machine.Running!, machine.Clock!);
     }
@@ -65,7 +65,7 @@ internal sealed class FeedChecker(SimRandom chance, Findings findings)
         if (_entries.TryAdd(index, entry) && entry is { Type: EntryType.Normal, Data.IsEmpty: false })
         {
             string request = Convert.ToHexString(entry.Data.Span); // With its id.
-            if (!_indexOfRequest.TryAdd(request, index))
+            if (!_indexOfRequest.TryAdd(request, index) && !_idsMayRepeat)
                 findings.Add("logged twice", $"entries {_indexOfRequest[request]} and {index} are both {request}");
         }
         Entry known = _entries[index];

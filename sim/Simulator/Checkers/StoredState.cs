@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcd.Store;
 using Etcd.Store.Auth;
@@ -17,8 +18,12 @@ internal readonly record struct StoredState(long Revision, int Leases, long Leas
         rooms.Leases.Bytes,
         rooms.Leases.ListCheckpoints().Sum(static checkpoint => checkpoint.RemainingSeconds),
         s_texts.GetValue(rooms.Auth.Current, static auth =>
-            $"{auth.Enabled} {auth.Revision} {string.Join(' ', auth.Users.Values)} {string.Join(' ', auth.Roles.Values)}"),
+            $"{auth.Enabled} {auth.Revision} {string.Join(' ', auth.Users.Values.Select(Describe))} {string.Join(' ', auth.Roles.Values)}"),
         rooms.Alarms.HasNoSpace || rooms.Alarms.HasCorrupt ? string.Join(' ', rooms.Alarms.Get(AlarmType.None)) : "");
+
+    /// <summary>The salt stands for the hash. At version 3.4 the log has passwords, which a restore hashes at its own cost.</summary>
+    private static string Describe(User user) =>
+        $"{user.Name.ToStringUtf8()} {user.Roles} {user.Options} {string.Concat(user.Password.ToStringUtf8().Split('$')[^1].Take(22))}";
 }
 
 /// <summary>A summary of the state for which a member also needs its snapshot and its log.</summary>

@@ -5,6 +5,7 @@ using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Membership;
+using Google.Protobuf;
 
 namespace Etcd.Api.Pipeline;
 
@@ -64,7 +65,17 @@ public sealed class Callers(IMember member)
     /// <summary>Whether the caller is root, or need not be. A member that has not caught up may not know that authentication is on.</summary>
     public async ValueTask<bool> MaySeeAllAsync(Call call) => (member.IsReady && !member.Auth.Current.Enabled) || await IsRootAsync(call);
 
+    /// <summary>Proposes a decoded request, without its unknown fields. Protobuf's parser also keeps a field of the wrong type as unknown,
+    /// and Go's etcd before 3.7 crashes at such an entry, at every start again.</summary>
+    public ValueTask<ApplyResult> ProposeAsync<T>(ServerCall call, RequestKind kind, T request)
+        where T : IMessage<T>, new()
+    {
+        MessageParser<T> parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
+        return ProposeAsync(call, kind, parser.ParseFrom(request.ToByteArray()).ToByteArray());
+    }
+
     /// <summary>Proposes a request in the caller's name.</summary>
+    /// <param name="request">It must have passed a reader that rejects fields of the wrong type.</param>
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
         ValueTask<Identity> identity = ResolveAsync(call);
@@ -80,9 +91,12 @@ public sealed class Callers(IMember member)
             or RequestKind.LeaseGrant or RequestKind.LeaseRevoke;
         if (changesKeys && member.Alarms.HasCorrupt && member.MayHaveGoBefore(ClusterVersion.V36))
             return new(ApplyResult.Refused(EtcdError.Corrupt));
+        // See Dispute.OldRootToken: later releases do not look at root's revision here.
+        AuthView view = member.Auth.Current;
+        if (kind == RequestKind.LeaseRevoke && view.Enabled && view.CheckAdmin(identity) is null)
+            identity = identity with { AuthRevision = EveryRevision };
         // Members of older versions overlook parts of a transaction (see KeyPermissions): an entry that some apply and others refuse
         // would make them differ, so it must not get into the log (docs/formats/peer.md#mixed-versions).
-        AuthView view = member.Auth.Current;
         return kind == RequestKind.Txn && view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } refusal
             ? new ValueTask<ApplyResult>(ApplyResult.Refused(refusal))
             : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);

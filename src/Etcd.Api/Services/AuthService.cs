@@ -128,7 +128,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             return invalid;
         if (request.Options is not { NoPassword: true })
             (request.Password, request.HashedPassword) = await PrepareForLogAsync(request.Password, call.CancellationToken);
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserAdd, request.ToByteArray()));
+        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserAdd, request));
     }
 
     private async ValueTask<GrpcStatus> ChangePasswordAsync(ServerCall call)
@@ -140,7 +140,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             (request.Password, request.HashedPassword) = await PrepareForLogAsync(request.Password, call.CancellationToken);
         else if (_disputed.CheckHash(request.HashedPassword) is { } disputed)
             return disputed;
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserChangePassword, request.ToByteArray()));
+        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserChangePassword, request));
     }
 
     /// <summary>Puts a password in the one form that every member of the cluster reads.</summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Google.Protobuf;
@@ -29,6 +31,10 @@ internal sealed class DisputedTxn
         using var input = CodedInputStream.CreateWithLimits(new MemoryStream(request.ToArray()), int.MaxValue, int.MaxValue);
         return new(TxnRequest.Parser.ParseFrom(input));
     }
+
+    /// <summary>Whether a parsed range_end is in the encoding with a length of 0, which protobuf allows an encoder to write. In an entry,
+    /// Go's etcd before 3.7 takes that for all keys from the first on. Encoding the request again drops the field.</summary>
+    public static bool IsEmptyButPresent(ReadOnlySpan<byte> end) => end.IsEmpty && !Unsafe.IsNullRef(ref MemoryMarshal.GetReference(end));
 
     /// <summary>Older releases check neither rights nor cost in nested transactions, and so apply them even if a change of users or a
     /// NOSPACE alarm has overtaken the entry. Without comparisons the failure branch never runs, but every release checks it.</summary>
@@ -69,7 +75,7 @@ internal sealed class DisputedTxn
         TxnRequestFields txn = TxnRequestFields.Parse(request);
         foreach (ReadOnlySpan<byte> encoded in txn.Compares)
         {
-            if (CompareFields.Parse(encoded) is var compare && IsReversed(compare.Key, compare.RangeEnd))
+            if (CompareFields.Parse(encoded) is var compare && IsOdd(compare.Key, compare.RangeEnd))
                 return true;
         }
         return IsSuspect(txn.Success, txn.CompareCount > 0) || IsSuspect(txn.Failure, txn.CompareCount > 0);
@@ -83,9 +89,9 @@ internal sealed class DisputedTxn
             bool isSuspect = operation.Kind switch
             {
                 RequestOpKind.Range => RangeRequestFields.Parse(operation.Request) is var range
-                    && (range.Revision != 0 || IsReversed(range.Key, range.RangeEnd)),
+                    && (range.Revision != 0 || IsOdd(range.Key, range.RangeEnd)),
                 RequestOpKind.DeleteRange => DeleteRangeRequestFields.Parse(operation.Request) is var delete
-                    && (delete.RangeEnd is [0] || IsReversed(delete.Key, delete.RangeEnd)),
+                    && (delete.RangeEnd is [0] || IsOdd(delete.Key, delete.RangeEnd)),
                 RequestOpKind.Txn => !hasCompare || IsSuspect(operation.Request),
                 _ => false,
             };
@@ -94,6 +100,8 @@ internal sealed class DisputedTxn
         }
         return false;
     }
+
+    private static bool IsOdd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> end) => IsReversed(key, end) || IsEmptyButPresent(end);
 
     private static bool IsReversed(ReadOnlySpan<byte> key, ReadOnlySpan<byte> end) =>
         end is not ([] or [0]) && end.SequenceCompareTo(key) < 0;

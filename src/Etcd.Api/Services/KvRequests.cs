@@ -4,6 +4,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
@@ -37,9 +38,10 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
 
     /// <param name="request">Encoded DeleteRangeRequest; may be reused when this returns.</param>
     public ValueTask<ApplyResult> DeleteRangeAsync(ServerCall call, ReadOnlyMemory<byte> request) =>
-        RequestValidation.DeleteRange(request.Span) is { } refusal
-            ? Refused(refusal)
-            : callers.ProposeAsync(call, RequestKind.DeleteRange, request);
+        RequestValidation.DeleteRange(request.Span) is { } refusal ? Refused(refusal)
+        : DisputedTxn.IsEmptyButPresent(DeleteRangeRequestFields.Parse(request.Span).RangeEnd)
+            ? callers.ProposeAsync(call, RequestKind.DeleteRange, DeleteRangeRequest.Parser.ParseFrom(request.Span))
+        : callers.ProposeAsync(call, RequestKind.DeleteRange, request);
 
     /// <param name="request">Encoded TxnRequest; must stay as it is until the result is there.</param>
     /// <param name="isLong">It reads many keys: see <see cref="ScanThreads"/>.</param>

@@ -52,14 +52,14 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         request.TTL = Math.Max(request.TTL, member.MinimumLeaseSeconds);
         if (request.ID == 0)
             request.ID = member.NextLeaseId();
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseGrant, request.ToByteArray()));
+        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseGrant, request));
     }
 
     private async ValueTask<GrpcStatus> RevokeAsync(ServerCall call)
     {
         LeaseRevokeRequest request = call.Parse(LeaseRevokeRequest.Parser);
         await RequireLeaseKeysAsync(call, request.ID, write: true);
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseRevoke, call.Message));
+        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseRevoke, request));
     }
 
     private async ValueTask<GrpcStatus> KeepAliveAsync(ServerCall call)

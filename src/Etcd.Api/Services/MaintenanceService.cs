@@ -77,7 +77,7 @@ internal sealed class MaintenanceService(
             call.WriteMessage(new AlarmResponse { Header = headers.Create() });
             return GrpcStatus.Ok;
         }
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.Alarm, call.Message));
+        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.Alarm, request));
     }
 
     private ValueTask<GrpcStatus> StatusAsync(ServerCall call)

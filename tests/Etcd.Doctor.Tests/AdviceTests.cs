@@ -45,11 +45,10 @@ public sealed class AdviceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Revisions_ThatDifferAtTheSameIndex_CountOnlyIfTheMembersAreIdle(bool isIdle)
+    public void Revisions_ThatDiffer_CountOnlyAfterSeveralLooks(bool lasts)
     {
-        ClusterFacts facts = Holding((5, 4), (6, 5), (5, 4));
-        facts = facts with { Members = [.. facts.Members.Select(member => member with { IsIdle = isIdle })] };
-        Assert.Equal(isIdle ? ["data"] : Array.Empty<string>(), Diagnosis.Of(facts, []).Findings.Select(static finding => finding.Check));
+        ClusterFacts facts = Holding((5, 4), (6, 5), (5, 4)) with { RevisionsDiffer = lasts };
+        Assert.Equal(lasts ? ["data"] : Array.Empty<string>(), Diagnosis.Of(facts, []).Findings.Select(static finding => finding.Check));
     }
 
     [Theory]

@@ -32,6 +32,20 @@ public sealed class MoveReportTests
         Assert.DoesNotContain(report.Differences, static one => one.Fix.Contains("ETCD_", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("3.4.45", "")]
+    [InlineData("3.5.32", "3.5.33")]
+    [InlineData("3.5.33", null)]
+    [InlineData("3.6.0", "3.6.14")]
+    [InlineData("3.8.0", null)]
+    public void DisputedRequest_IsNamedWithTheReleaseThatAgrees(string version, string? patch)
+    {
+        MoveReport report = Report(isAuthEnabled: false, Member(version), Member(version));
+        MoveDifference? named = report.Differences.SingleOrDefault(static one => one.Id == "request-nested-cost");
+        Assert.Equal(patch, named?.Fix.Split(' ').SingleOrDefault(static word => word.StartsWith('3'), ""));
+        Assert.DoesNotContain(report.Differences, static one => one.Id == "request-nested-rights");
+    }
+
     [Fact]
     public void Memory_OfTheLargestMember_IsAdvised()
     {

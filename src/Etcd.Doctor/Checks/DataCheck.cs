@@ -60,17 +60,26 @@ internal static class DataCheck
         MemberFacts fullest = facts.Answering.MaxBy(member => (member.Revision, member.KeyCount, Agreeing(member)))!;
         string what = $"the members have different data{Contents(facts)}. Delete nothing. "
             + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file";
-        return Found(what, Save(fullest, cures)) with { NeedsQuorum = false };
+        return Found(what, Save(fullest, cures)) with { NeedsQuorum = false, Fix = WayOutOfMove(facts) };
+    }
+
+    /// <summary>During a move, the members differ by the program that they run.</summary>
+    private static string WayOutOfMove(ClusterFacts facts)
+    {
+        ILookup<bool, string> byProgram = facts.Answering.Where(static one => one.Revision > 0)
+            .ToLookup(static one => one.IsOurs, static one => one.Title);
+        return byProgram.Count < 2 ? ""
+            : $"this server runs on {string.Join(", ", byProgram[true])}, and Go's etcd on {string.Join(", ", byProgram[false])}. "
+            + "`etcdctl doctor --before-move` names the requests that they apply differently. To avoid downtime, save a snapshot of "
+            + "every member, move the leadership to one with the right data, and replace the others one at a time with empty members "
+            + "that run the same program as that one (docs/start/migrating.md#if-the-members-differ)";
     }
 
     private static bool Differ(ClusterFacts facts) =>
         facts.Answering.Any(static one => one.Metrics.Sum("etcd_server_differs_from_peers") > 0)
-        || Disagree(facts.Answering.Where(static one => one.IsIdle), static one => one.AppliedIndex, static one => one.Revision)
-        || Disagree(facts.Answering.Where(static one => one.Hash is not null), static one => one.Hash!.CompactRevision, static one => one.Hash!.Value);
-
-    /// <summary>Whether two members at the same point report different things.</summary>
-    private static bool Disagree<TPoint>(IEnumerable<MemberFacts> members, Func<MemberFacts, TPoint> point, Func<MemberFacts, long> report) =>
-        members.GroupBy(point).Any(alike => alike.DistinctBy(report).Count() > 1);
+        || facts.RevisionsDiffer
+        || facts.Answering.Select(static one => one.Hash).OfType<HashFacts>().Distinct().CountBy(static hash => hash.CompactRevision)
+            .Any(static alike => alike.Value > 1);
 
     private static bool HasMore(MemberFacts member, ClusterFacts facts)
     {
@@ -81,8 +90,10 @@ internal static class DataCheck
     private static string Contents(ClusterFacts facts)
     {
         MemberFacts[] known = [.. facts.Answering.Where(static one => one.Revision > 0)];
-        IEnumerable<string> lines = known.Select(static one =>
-            $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys{(one.Hash is { } hash ? $", hash {hash.Value}" : "")}");
+        bool showsAuth = known.DistinctBy(static one => one.AuthRevision).Count() > 1;
+        IEnumerable<string> lines = known.Select(one =>
+            $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys{(one.Hash is { } hash ? $", hash {hash.Value}" : "")}"
+            + (showsAuth ? $", auth revision {one.AuthRevision}" : ""));
         return known.Length == 0 ? "" : $" ({string.Join("; ", lines)})";
     }
 

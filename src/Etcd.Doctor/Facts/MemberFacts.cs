@@ -91,8 +91,8 @@ public sealed record MemberFacts
     /// <summary>It has data of some moment, but does not serve all calls yet.</summary>
     public bool IsNotReady => Metrics.All("etcd_server_readiness") is [{ Value: 1 or 2 }];
 
-    /// <summary>Two looks found the same applied index and revision, so the two belong together.</summary>
-    public bool IsIdle { get; init; }
+    /// <summary>0 if its metrics do not say.</summary>
+    public long AuthRevision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_auth_revision"), 0, long.MaxValue / 2);
 
     /// <summary>Of its keys, at the same revision for all members; null if it was not asked or did not tell.</summary>
     public HashFacts? Hash { get; init; }

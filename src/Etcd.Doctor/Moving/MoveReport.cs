@@ -21,6 +21,7 @@ public sealed record MoveReport(
             from member in go
             from difference in (facts.IsAuthEnabled == false ? [] : MoveRules.OfAuthentication(member))
                 .Concat(MoveRules.OfSetup(member)).Concat(MoveRules.OfOperation(member))
+                .Concat(all.Length > 1 ? MoveRules.OfMixedCluster(member, facts.IsAuthEnabled != false) : [])
             group (Difference: difference, Member: member) by difference.Id into same
             // Clients move between members, so the worst finding holds for all of them.
             let worst = same.MaxBy(static one => (one.Difference.NeedsAction, one.Member.NeededMemoryBytes)).Difference

@@ -1,5 +1,6 @@
 using Etcd.Doctor.Checks;
 using Etcd.Doctor.Facts;
+using Etcd.Protocol.Requests;
 
 namespace Etcd.Doctor.Moving;
 
@@ -68,6 +69,14 @@ internal static class MoveRules
         if (member.Release < new Version(3, 5))
             yield return new("json-status", "a failed precondition in the JSON API will have status 400 instead of 412");
     }
+
+    /// <summary>The requests that the member and this server would apply differently while both are in the cluster.</summary>
+    public static IEnumerable<MoveDifference> OfMixedCluster(GoMember member, bool mayHaveAuthentication) =>
+        from dispute in Dispute.All
+        where dispute.Concerns(member.Release) && (mayHaveAuthentication || !dispute.NeedsAuthentication)
+        select new MoveDifference(
+            $"request-{dispute.Id}", $"during the move, send no Go member {dispute.Request}: the members' data could diverge",
+            dispute.FindPatch(member.Release) is { } patch ? $"if a client may do that, first upgrade Go's etcd to {patch} or later" : "");
 
     /// <summary>The differences in what a member needs, shows and does by itself.</summary>
     public static IEnumerable<MoveDifference> OfOperation(GoMember member)

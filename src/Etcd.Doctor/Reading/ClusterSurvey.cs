@@ -61,13 +61,18 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             (AlarmResponse? alarms, _) = await TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
             facts = facts with { Alarms = alarms is null ? AlarmsIn(facts) : [.. alarms.Alarms], OverdueLeases = await OverdueLeasesAsync(cancellationToken) };
         }
+        ClusterFacts first = facts;
         facts = await CompareAsync(facts, cancellationToken);
         bool watchesDisk = facts.Answering.Any(DiskCheck.IsSuspect);
-        // The list of alarms has added an entry since the first look, so no member counts as idle yet.
-        if (!watchesDisk && !Revisions.SeemToDiffer(facts.Answering) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
+        if (!watchesDisk && !Revisions.MayDiffer(first, facts) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;
         await Task.Delay(watchesDisk ? s_diskWatch : s_secondLook, clock, cancellationToken);
-        return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))) };
+        ClusterFacts last = facts with
+        {
+            Members = await Task.WhenAll(
+                facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))),
+        };
+        return last with { RevisionsDiffer = Revisions.Differ(first, facts, last) };
     }
 
     /// <summary>The alarms that members report in their metrics.</summary>
@@ -151,7 +156,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         async Task<MemberFacts> HashAsync(MemberFacts member)
         {
             if (!comparable.Contains(member))
-                return member;
+                return member is { Answers: true, IsLearner: true } ? await ReadAgainAsync(member, cancellationToken) : member;
             (HashKVResponse? hash, _) = await TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, revision, token), cancellationToken);
             return await ReadAgainAsync(member with { Hash = hash is null ? null : new HashFacts(hash.Hash, hash.CompactRevision) }, cancellationToken);
         }
@@ -164,11 +169,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         };
     }
 
-    private async Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken)
-    {
-        MemberFacts now = await ReadAsync(before with { Metrics = MetricSamples.None }, cancellationToken);
-        return now with { IsIdle = Revisions.IsIdle(before, now) };
-    }
+    private Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken) =>
+        ReadAsync(before with { Metrics = MetricSamples.None }, cancellationToken);
 
     private async Task<MemberFacts> ReadAsync(MemberFacts member, CancellationToken cancellationToken)
     {

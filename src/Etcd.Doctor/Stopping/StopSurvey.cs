@@ -60,8 +60,8 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
     }
 
     private async Task<bool> HaveDifferentDataAsync(ClusterFacts first) =>
-        Revisions.SeemToDiffer(first.Answering)
-        && Revisions.SeemToDiffer((await findMembers()).Answering.Where(now => first.Answering.Any(each => Revisions.IsIdle(each, now))));
+        Revisions.MayDiffer(first, first) && await findMembers() is var second
+        && Revisions.MayDiffer(first, second) && Revisions.Differ(first, second, await findMembers());
 
     private async Task<(AlarmResponse? Alarms, string? Failure)> ListAlarmsAsync(CancellationToken cancellationToken)
     {

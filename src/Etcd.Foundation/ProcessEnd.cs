@@ -103,6 +103,9 @@ public static unsafe partial class ProcessEnd
         Thread.Sleep(s_signalDelivery);
     }
 
+    /// <summary>Sends SIGTERM to another process. .NET can only kill one.</summary>
+    public static void Terminate(int processId) => _ = Kill(processId, signal: 15);
+
     /// <summary>Makes the signals harmless that end a process by default and say nothing to this one: SIGUSR1 and its like.</summary>
     public static void IgnoreOtherSignals()
     {

@@ -65,6 +65,16 @@ public sealed class SnapshotFile : IDisposable
     /// <exception cref="OfflineException">The compressed data is damaged.</exception>
     public SnapshotChecksum ReadInto(IFile? target, CancellationToken cancellationToken)
     {
+        SnapshotChecksum checksum = Read((offset, bytes) => target?.Write(offset, bytes), cancellationToken);
+        target?.SetLength(checksum.DatabaseBytes);
+        return checksum;
+    }
+
+    /// <summary>Reads to the end.</summary>
+    /// <param name="take">Gets each part and its offset, also the checksum.</param>
+    /// <exception cref="OfflineException">The compressed data is damaged.</exception>
+    public SnapshotChecksum Read(Action<long, ReadOnlySpan<byte>> take, CancellationToken cancellationToken)
+    {
         var checksum = new SnapshotChecksum();
         byte[] chunk = new byte[ChunkBytes];
         try
@@ -72,7 +82,7 @@ public sealed class SnapshotFile : IDisposable
             for (int read; (read = Fill(chunk)) > 0;)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                target?.Write(checksum.Length, chunk.AsSpan(0, read));
+                take(checksum.Length, chunk.AsSpan(0, read));
                 checksum.Append(chunk.AsSpan(0, read));
             }
         }
@@ -81,7 +91,6 @@ public sealed class SnapshotFile : IDisposable
             throw new OfflineException($"read {_path}: gzip: invalid data",
                 "the file is damaged: copy it again, or use another snapshot", damage);
         }
-        target?.SetLength(checksum.DatabaseBytes);
         return checksum;
     }
 

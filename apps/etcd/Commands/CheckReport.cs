@@ -13,9 +13,9 @@ internal sealed record CheckReport
 
     public string WarningLines => string.Concat(Warnings.Select(static one => $"  warning  {one}\n"));
 
-    private IReadOnlyList<BootException> Problems { get; init; } = [];
+    public IReadOnlyList<BootException> Problems { get; private init; } = [];
 
-    private IReadOnlyList<string> Warnings { get; init; } = [];
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
 
     /// <summary>Reads the output of an <c>etcd check -w json</c> in another process.</summary>
     /// <exception cref="JsonException">It is not JSON.</exception>

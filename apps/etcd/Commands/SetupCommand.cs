@@ -1,4 +1,5 @@
 using Etcd.App.Commands.Adopting;
+using Etcd.App.Commands.Rehearsing;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cryptography;
@@ -10,7 +11,7 @@ using Etcd.Settings;
 
 namespace Etcd.App.Commands;
 
-/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c> and <c>check</c>, and gives each failure its fix.</summary>
+/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c>, <c>check</c> and <c>rehearse</c>, and gives each failure its fix.</summary>
 internal static class SetupCommand
 {
     /// <param name="arguments">From the command's name on.</param>
@@ -23,6 +24,7 @@ internal static class SetupCommand
             "init" => InitCommand.Create(),
             "join" => JoinCommand.Create(),
             "adopt" => AdoptCommand.Create(),
+            "rehearse" => RehearseCommand.Create(),
             _ => CheckCommand.Create(),
         };
         new Command<CommandRun> { Use = "etcd", Short = "", IsOwn = true }

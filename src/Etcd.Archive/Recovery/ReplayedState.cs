@@ -100,11 +100,13 @@ public sealed class ReplayedState : IDisposable
     internal void Encrypt() => _backend.Defragment();
 
     /// <param name="entry">The stores may keep its data.</param>
-    internal void Apply(in Entry entry, long unixNanoseconds)
+    internal AppliedEntry Apply(in Entry entry, long unixNanoseconds)
     {
-        Rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _).Result.Large?.Dispose();
+        AppliedEntry applied = Rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _);
+        applied.Result.Large?.Dispose();
         if (_backend.IsFull)
             Commit();
+        return applied;
     }
 
     /// <summary>Does what a member's other loops would: makes the writes visible, and finishes compactions.</summary>

@@ -24,6 +24,9 @@ public static class HelpText
           etcd check [flags]
             Try the key, the archive and the ports of a member before its start.
 
+          etcd rehearse [flags]
+            Beside a running member of Go's etcd: try this server on a copy of its data, and compare the results.
+
           etcd discovery [flags]
             Run the service that the first members of a new cluster use to find each other (--discovery).
 

@@ -43,7 +43,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         },
     }.With(
     [
-        .. ExistingMember.Flags(),
+        .. LaunchFlags.Create(),
         Flag.List("ca-key", "", "the keys of the CAs, or folders that have them (default: beside the trusted CA files)"),
         Flag.Text("dir", "", "the folder for the managed files (default managed-NAME beside the peer certificate)"),
         Flag.Bool("undo", value: false, "go back to the files that the TLS flags name"),

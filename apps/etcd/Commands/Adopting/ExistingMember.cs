@@ -13,11 +13,6 @@ namespace Etcd.App.Commands.Adopting;
 /// <summary>A member that somebody else has set up: its settings, and the place where one more can go.</summary>
 internal sealed class ExistingMember
 {
-    private const string EnvFile = "env-file", Unit = "unit", Manifest = "manifest";
-    private const string KubeadmManifest = "/etc/kubernetes/manifests/etcd.yaml";
-
-    private static readonly string[] s_sources = [MemberSettings.ConfigFile, EnvFile, Unit, Manifest];
-
     private readonly ServerLaunch _launch;
     private readonly SettingsFile? _file;
 
@@ -26,9 +21,9 @@ internal sealed class ExistingMember
     {
         try
         {
-            _launch = FindLaunch(run);
+            _launch = LaunchFlags.Find(run);
         }
-        catch (SettingsException unknown) when (!run.Flags.IsChanged(EnvFile))
+        catch (SettingsException unknown) when (!run.Flags.IsChanged(LaunchFlags.EnvFile))
         {
             throw new BootException(
                 unknown.Message,
@@ -45,7 +40,7 @@ internal sealed class ExistingMember
         foreach (TransportSecurity side in new[] { Options.ClientTls, Options.PeerTls })
             (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));
         _file = configFile is not null ? new SettingsFile(configFile, isYaml: true)
-            : run.Flags.IsChanged(EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
+            : run.Flags.IsChanged(LaunchFlags.EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
             : FindFileOf(_launch.Unit);
         foreach (SkippedLine line in UnitCheck.FindSkipped(_launch).Where(UnitCheck.IsSetting))
         {
@@ -68,14 +63,6 @@ internal sealed class ExistingMember
 
     /// <summary>The kubelet restarts a pod as soon as its manifest changes, so that is left to the operator.</summary>
     public bool IsPod => _file is null && _launch.Unit is null;
-
-    public static Flag[] Flags() =>
-    [
-        Flag.Text(MemberSettings.ConfigFile, "", "the member's settings are in this YAML file"),
-        Flag.Text(EnvFile, "", "they are in this file of ETCD_* variables"),
-        Flag.Text(Unit, "", $"they are in this systemd unit, a name or a path (default {ServerLaunch.UsualUnit})"),
-        Flag.Text(Manifest, "", $"they are in this static pod (default {KubeadmManifest}, if it exists)"),
-    ];
 
     /// <summary>As the member resolves it.</summary>
     public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
@@ -147,19 +134,5 @@ internal sealed class ExistingMember
         SettingsFile[] files =
             [.. (unit?.EnvironmentFiles ?? []).Select(static path => new SettingsFile(path, isYaml: false, isOfUnit: true))];
         return files.LastOrDefault(static file => file.Values.ContainsKey(MemberSettings.ManagedDirectory)) ?? files.LastOrDefault();
-    }
-
-    private static ServerLaunch FindLaunch(CommandRun run)
-    {
-        run.RejectEmpty(s_sources);
-        return s_sources.Where(run.Flags.IsChanged).Select(flag => (flag, run.Flags.Text(flag))).ToArray() switch
-        {
-            [] => File.Exists(KubeadmManifest) ? ServerLaunch.FromManifest(KubeadmManifest) : ServerLaunch.FromUnit(ServerLaunch.UsualUnit),
-            [(MemberSettings.ConfigFile, var path)] => ServerLaunch.FromConfigFile(path, run.Terminal.Environment),
-            [(EnvFile, var path)] => ServerLaunch.FromEnvironmentFile(path),
-            [(Unit, var name)] => ServerLaunch.FromUnit(name),
-            [(_, var path)] => ServerLaunch.FromManifest(path),
-            _ => throw new UsageException("--config-file, --env-file, --unit and --manifest cannot be set at the same time, choose one"),
-        };
     }
 }

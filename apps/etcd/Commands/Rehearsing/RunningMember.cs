@@ -1,0 +1,89 @@
+using System.ComponentModel;
+using System.Text.Json;
+using Etcd.Cli;
+using Etcd.Foundation.Files;
+using Etcd.Hosting.Configuration;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+using Etcd.Wal;
+using CommandLine = Etcd.Hosting.Configuration.CommandLine;
+
+namespace Etcd.App.Commands.Rehearsing;
+
+/// <summary>The member that runs on this machine: its settings, its files and its program. Nothing here changes them.</summary>
+internal sealed class RunningMember
+{
+    private const string NameSettings =
+        "name the member's settings with --unit, --config-file, --env-file or --manifest, or give its flags after --";
+
+    private readonly ServerLaunch _launch;
+    private readonly ParsedCommandLine _parsed;
+
+    /// <exception cref="BootException">Its settings or its log cannot be read.</exception>
+    public RunningMember(CommandRun run)
+    {
+        try
+        {
+            _launch = run.Flags.ArgumentsBeforeDash == 0 ? new ServerLaunch("the command line", run.Arguments, run.Terminal.Environment)
+                : run.Arguments.Count == 0 ? LaunchFlags.Find(run)
+                : throw new UsageException("etcd rehearse takes only flags; name a snapshot with --snapshot");
+            string? file = _launch.ReadSettings(warn: static _ => { }).FilePath;
+            _parsed = CommandLine.Parse(file is null ? _launch.Arguments : ["--config-file", file], _launch.Variables);
+        }
+        catch (SettingsException unknown)
+        {
+            throw new BootException(unknown.Message, NameSettings, cause: unknown);
+        }
+        if (_parsed.Failure is { } mistake)
+            throw new BootException($"this server would not start with {Origin}: {mistake}", "correct that setting before the move");
+        if (AccessProblem.FindForReading(LogDirectory) is not null)
+            throw new BootException($"{FileStatus.CurrentUser} may not read {LogDirectory}", "run this as root, or as the member's user");
+        Identity = WriteAheadLog.Exists(RealFileSystem.Instance, LogDirectory)
+            ? RunningLog.ReadIdentity(RealFileSystem.Instance, LogDirectory)
+            : throw new BootException($"by {Origin}, the member's log is in {LogDirectory}, but there is none", NameSettings);
+    }
+
+    public string Origin => _launch.Origin;
+
+    public ServerOptions Options => _parsed.Options;
+
+    public MemberMetadata Identity { get; }
+
+    public string LogDirectory => PathOf(Options.Member.LogDirectory);
+
+    /// <summary>As the member resolves it.</summary>
+    public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
+
+    /// <inheritdoc cref="RunningLog.Open"/>
+    public RunningLog? OpenLog(ulong after) => RunningLog.Open(RealFileSystem.Instance, LogDirectory, after);
+
+    /// <summary>Does what <c>etcd check</c> does.</summary>
+    public async Task<CheckReport> CheckAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _launch.Unit is null
+                ? await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken)
+                : UnitCheck.AddFindings(await ServiceTrial.RunAsync(_launch, cancellationToken), _launch);
+        }
+        catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
+        {
+            throw new BootException(
+                $"cannot check the settings as the service's user: {failure.Message}",
+                "copy this program to a folder that all users may read, such as /opt, and run it there as root");
+        }
+    }
+
+    /// <summary>The program that has the database open, by a path that also leads into a container.</summary>
+    /// <exception cref="BootException">It is unknown, or another user could have replaced it.</exception>
+    public string FindProgram()
+    {
+        const string Fix = $"name the server of Go's etcd with --{RehearseCommand.GoProgram}";
+        string path = $"/proc/{RealFileSystem.Instance.FindLockHolder(PathOf(Options.Member.DatabasePath))}/exe";
+        FileOwner owner = FileOwner.Of(path) ?? throw new BootException("cannot see which program the member runs", Fix);
+        return owner is { UserId: 0 } or { IsCurrentUser: true }
+            ? path
+            : throw new BootException($"the member's program belongs to {owner.Name}, so it is not started without your consent", Fix);
+    }
+}

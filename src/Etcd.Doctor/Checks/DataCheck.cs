@@ -18,7 +18,8 @@ internal static class DataCheck
     }
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
-        ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"]
+        ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"
+            + "; after a compaction, try again after the next write"]
         : [];
 
     private static Finding OfAlarm(AlarmMember alarm, AlarmMember[] all, ClusterFacts facts, Cures cures)
@@ -50,7 +51,7 @@ internal static class DataCheck
             Fix = facts.Answering.Any(static one => one.RenewsCertificates)
                 ? $"run this with the etcdctl.env of another member, because the removal revokes root's certificate on {member.Title}. "
                     + "At its next start, the removed member says how it returns"
-                : "",
+                : WayOutOfMove(facts),
         };
     }
 
@@ -71,11 +72,11 @@ internal static class DataCheck
         return byProgram.Count < 2 ? ""
             : $"this server runs on {string.Join(", ", byProgram[true])}, and Go's etcd on {string.Join(", ", byProgram[false])}. "
             + "`etcdctl doctor --before-move` names the requests that they apply differently. To avoid downtime, save a snapshot of "
-            + "every member, move the leadership to one with the right data, and replace the others one at a time with empty members "
-            + "that run the same program as that one (docs/start/migrating.md#if-the-members-differ)";
+            + "every member, move the leadership to one with the right data, remove those that differ, and add them again empty, "
+            + "with the same program as the leader (docs/start/migrating.md#if-the-members-differ)";
     }
 
-    private static bool Differ(ClusterFacts facts) =>
+    public static bool Differ(ClusterFacts facts) =>
         facts.Answering.Any(static one => one.Metrics.Sum("etcd_server_differs_from_peers") > 0)
         || facts.RevisionsDiffer
         || facts.Answering.Select(static one => one.Hash).OfType<HashFacts>().Distinct().CountBy(static hash => hash.CompactRevision)
@@ -90,9 +91,12 @@ internal static class DataCheck
     private static string Contents(ClusterFacts facts)
     {
         MemberFacts[] known = [.. facts.Answering.Where(static one => one.Revision > 0)];
+        // Hashes are taken at the lowest revision, so equal ones say nothing about the later writes.
+        bool showsHash = known.DistinctBy(static one => one.Hash).Count() > 1;
         bool showsAuth = known.DistinctBy(static one => one.AuthRevision).Count() > 1;
         IEnumerable<string> lines = known.Select(one =>
-            $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys{(one.Hash is { } hash ? $", hash {hash.Value}" : "")}"
+            $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys"
+            + (showsHash && one.Hash is { } hash ? $", hash {hash.Value}" : "")
             + (showsAuth ? $", auth revision {one.AuthRevision}" : ""));
         return known.Length == 0 ? "" : $" ({string.Join("; ", lines)})";
     }

@@ -10,7 +10,8 @@ internal static class VersionCheck
     {
         _ = cures;
         MemberFacts[] known = [.. facts.Answering.Where(static member => System.Version.TryParse(member.Version.Split('-')[0], out _))];
-        if (known.Length == 0)
+        // A member whose data differs may not start again, so no upgrade is advised then.
+        if (known.Length == 0 || DataCheck.Differ(facts))
             yield break;
         Version newest = known.Max(NumberOf)!;
         foreach (MemberFacts member in known.Where(member => NumberOf(member) < newest))

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Etcd.Client;
 using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Moving;
@@ -11,6 +12,8 @@ namespace Etcd.Doctor.Moving;
 public sealed record MoveReport(
     IReadOnlyList<MoveDifference> Differences, IReadOnlyList<string> Gaps, IReadOnlyList<string> NotSeen, IReadOnlyList<string> Moved)
 {
+    public const string AlarmId = "alarm";
+
     public int ActionCount => Differences.Count(static difference => difference.NeedsAction);
 
     public static MoveReport Of(SecurityFacts facts)
@@ -33,8 +36,27 @@ public sealed record MoveReport(
             $"{member.Facts.Title}: it uses auto-tls, and doctor cannot see whether ETCD_TRUSTED_CA_FILE or a config file names a CA. "
             + "If so, this server will reject clients without a certificate from that CA; run `etcd check` on its machine"));
         if (facts.IsAuthEnabled is null && go.Length > 0)
-            gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is");
+            gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is. If so, log in with --user");
         return new MoveReport([.. differences], gaps, [.. NotSeenOf(go)], [.. all.Where(IsOurs).Select(static one => one.Member.Title)]);
+    }
+
+    /// <summary>Adds the cluster's alarms, during which more requests are disputed than at other times.</summary>
+    public async Task<MoveReport> WithAlarmsAsync(EtcdClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (Differences.Count == 0 || (await client.Maintenance.AlarmListAsync(cancellationToken)).Alarms is not [var alarm, ..])
+                return this;
+            var raised = new MoveDifference(
+                AlarmId, $"the alarm {alarm.Alarm.ToString().ToUpperInvariant()} is raised, and a mixed cluster can diverge during it",
+                "end its cause before the move; etcdctl doctor says how")
+            { NeedsAction = true, Members = [.. Differences.SelectMany(static each => each.Members).Distinct(StringComparer.Ordinal)] };
+            return this with { Differences = [raised, .. Differences] };
+        }
+        catch (EtcdClientException failure)
+        {
+            return this with { NotSeen = [.. NotSeen, $"the alarms ({failure.Cause}); do not move while one is raised"] };
+        }
     }
 
     public void WriteTo(Utf8JsonWriter json)

@@ -5,6 +5,9 @@ namespace Etcd.Server.Boot;
 /// <summary>The commands that give a cluster a new member in place of one whose data is lost, in their order and with the real names.</summary>
 public static class Replacement
 {
+    /// <summary>An empty member would apply the disputed entry again, and differ again.</summary>
+    internal const string DuringAMove = "if some members run Go's etcd, follow docs/start/migrating.md#if-the-members-differ. Otherwise";
+
     /// <summary>For members whose data differs while no quorum can say whose is right.</summary>
     internal const string CureForDifferentData =
         "delete nothing. Choose the member with the right data, run etcdctl --endpoints=URL snapshot save FILE against it, stop all members, "

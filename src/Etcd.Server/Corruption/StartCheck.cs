@@ -253,7 +253,8 @@ internal sealed class StartCheck(
             ? "this member has data that the others lack, so keep its data directory. If that data is wanted, stop all members "
                 + $"and restore each from {options.DatabasePath} (etcdutl snapshot restore --skip-hash-check); if it is not, {replace}"
             : replace;
-        return new BootException($"{booted.MemberId:x} found data inconsistency with peers", $"{Describe(peers)}; {cure}");
+        return new BootException(
+            $"{booted.MemberId:x} found data inconsistency with peers", $"{Describe(peers)}; {Replacement.DuringAMove}, {cure}");
     }
 
     private string Describe(IEnumerable<ComparedPeer> peers)

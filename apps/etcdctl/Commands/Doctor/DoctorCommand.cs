@@ -70,6 +70,7 @@ internal static class DoctorCommand
     private static async Task CheckMoveAsync(Invocation invocation, ClusterView cluster)
     {
         var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false, invocation.Globals.List("http-endpoints")));
+        report = await report.WithAlarmsAsync(cluster.Client, invocation.Interrupted);
         invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
         if (report.ActionCount > 0)
             invocation.ExitCode = FailedCode;

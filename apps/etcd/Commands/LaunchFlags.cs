@@ -21,6 +21,8 @@ internal static class LaunchFlags
         Flag.Text(Manifest, "", $"they are in this static pod (default {KubeadmManifest}, if it exists)"),
     ];
 
+    public static bool AreGiven(CommandRun run) => s_sources.Any(run.Flags.IsChanged);
+
     /// <exception cref="SettingsException">The settings cannot be found.</exception>
     public static ServerLaunch Find(CommandRun run)
     {

@@ -4,6 +4,7 @@ using Etcd.Doctor.Facts;
 using Etcd.Doctor.Moving;
 using Etcd.Doctor.Reading;
 using Etcd.Hosting.Configuration;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 
@@ -12,7 +13,8 @@ namespace Etcd.App.Commands.Rehearsing;
 /// <summary>All that a rehearsal asks of the running member: its status, doctor's facts, and snapshots.</summary>
 internal sealed class MemberClient : IDisposable
 {
-    public const string CredentialsFix = "a snapshot needs the role root: give --user, or --cert and --key, as for etcdctl";
+    public const string CredentialsFix =
+        "a snapshot needs the role root: give --user with the right password, or --cert and --key, as for etcdctl";
 
     private const string Endpoint = "endpoint", SkipsVerification = "insecure-skip-tls-verify";
 
@@ -43,6 +45,7 @@ internal sealed class MemberClient : IDisposable
         IEnumerable<string> urls = run.Flags.IsChanged(Endpoint) ? [run.Flags.Text(Endpoint)]
             : member.Options.ListenClientUrls.Select(OnThisMachine).Union(member.Options.AdvertiseClientUrls.Select(OnThisMachine));
         List<string> failures = [];
+        bool isDenied = false;
         foreach (string url in urls)
         {
             var client = new MemberClient(OptionsFor(url, member, run));
@@ -56,12 +59,14 @@ internal sealed class MemberClient : IDisposable
             catch (EtcdClientException failure)
             {
                 failures.Add($"{url}: {failure.Cause}");
+                isDenied |= failure.Is(EtcdError.AuthFailed) || failure.Is(EtcdError.UserEmpty) || failure.Is(EtcdError.PermissionDenied);
             }
             client.Dispose();
         }
         throw new BootException(
             $"cannot ask the member at {string.Join("; ", failures)}",
-            "it must run. If it does, give its URL with --endpoint, and --cacert, --cert, --key or --user as for etcdctl");
+            isDenied ? CredentialsFix
+            : "it must run. If it does, give its URL with --endpoint, and --cacert, --cert, --key or --user as for etcdctl");
     }
 
     /// <summary>What <c>etcdctl doctor --before-move</c> reports.</summary>
@@ -82,7 +87,7 @@ internal sealed class MemberClient : IDisposable
                 ?? (logsIn ? true : null),
             ProbesListeners = false,
         };
-        return MoveReport.Of(await survey.AskAsync(facts, cancellationToken));
+        return await MoveReport.Of(await survey.AskAsync(facts, cancellationToken)).WithAlarmsAsync(_client, cancellationToken);
     }
 
     public IAsyncEnumerable<SnapshotResponse> SnapshotAsync(CancellationToken cancellationToken) =>

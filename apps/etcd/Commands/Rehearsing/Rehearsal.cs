@@ -52,16 +52,29 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             _report.Add("settings", Outcome.Ok, $"this server accepts the settings and files of {member.Origin}");
         foreach (BootException problem in check.Problems)
             _report.Add("settings", Outcome.Failed, problem.Message, problem.Cure);
-        foreach (string warning in check.Warnings)
+        foreach (string warning in check.Warnings.ExceptBy(member.ObsoleteCaVariables, static each => each.Split(' ')[0]))
             _report.Add("settings", Outcome.Warning, warning);
+        foreach (string variable in member.ObsoleteCaVariables)
+        {
+            _report.Add(
+                "settings", Outcome.Warning,
+                $"Go's etcd ignores {variable}; this server will reject callers without a certificate of that CA", "remove the variable");
+        }
+        if (member.Sets("enable-v2"))
+            _report.Add("settings", Outcome.Warning, "the v2 API is on, and a rehearsal does not cover its keys");
     }
 
-    /// <summary>Doctor cannot see whether its advice was followed, so that advice does not fail a rehearsal.</summary>
+    /// <summary>Doctor cannot see whether its advice was followed, so only an alarm fails a rehearsal.</summary>
     private void AddDoctor(MoveReport doctor)
     {
         MoveDifference[] shown = [.. doctor.Differences.Where(static each => each.NeedsAction || each.Id == "memory")];
         foreach (MoveDifference difference in shown)
-            _report.Add("cluster", difference.NeedsAction ? Outcome.Warning : Outcome.Note, difference.What, difference.Fix);
+        {
+            Outcome outcome = difference.Id == MoveReport.AlarmId ? Outcome.Failed
+                : difference.NeedsAction ? Outcome.Warning : Outcome.Note;
+            if (difference.Id != "legacy-clients" || !member.Sets("auth-legacy-clients"))
+                _report.Add("cluster", outcome, difference.What, difference.Fix);
+        }
         foreach (string gap in doctor.Gaps)
             _report.Add("cluster", Outcome.Warning, $"doctor has not seen everything: {gap}");
         int others = doctor.Differences.Count - shown.Length;
@@ -85,8 +98,8 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         {
             _report.Add(
                 "replay", Outcome.Ok,
-                $"after revisions {replay.FirstRevision + 1} to {replay.LastRevision}, the keys equal Go's in {replay.Records} records, "
-                + "and so do leases, users, roles, alarms and member ids");
+                $"from revision {replay.FirstRevision} to {replay.LastRevision}, this server gets the same keys, leases, users, roles, "
+                + "alarms and member ids as Go's etcd");
         }
         else if (replay.Differences.Count == 0)
         {
@@ -94,6 +107,8 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
                 "replay", Outcome.Incomplete, "no entry has changed a key, so no write was compared",
                 "repeat this while clients write, with a longer --duration, or with an older --snapshot");
         }
+        if (replay.FirstRevision > 1)
+            _report.Add("replay", Outcome.Note, "older data was taken as it is; `etcdctl doctor` compares it with the other members'");
         if (replay.CompactedRevision > replay.FirstRevision)
             _report.Add("replay", Outcome.Note, $"values that the compaction at {replay.CompactedRevision} has removed were not compared");
         if (replay.HasV2Keys)
@@ -123,7 +138,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         progress.Show(static () => "starting Go's etcd on the copy");
         (Served? go, string failure) = await trial.RunAsync(program);
         if (go is null)
-            _report.Add(Step, Outcome.Failed, $"Go's etcd does not start on what this server wrote: {failure}", Fix);
+            _report.Add(Step, Outcome.Failed, $"{program} does not start on what this server wrote: {failure}", Fix);
         else if (go.Facts.IsOurs)
             _report.Add(Step, Outcome.Incomplete, $"{program} is this server", Fix);
         else if (go.Facts.Revision < ours.Facts.Revision)

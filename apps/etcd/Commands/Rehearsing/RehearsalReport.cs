@@ -53,7 +53,9 @@ internal sealed class RehearsalReport
             if (fix.Length > 0)
                 text.Append(' ', 22).Append("fix: ").AppendLine(fix);
         }
-        return $"{text}result    {NameOf(Result)}{(Count(Outcome.Warning) > 0 ? "; read the warnings before you move" : "")}\n";
+        string advice = Result == Outcome.Failed ? "; do not move yet"
+            : Count(Outcome.Warning) > 0 ? "; read the warnings before you move" : "";
+        return $"{text}result    {NameOf(Result)}{advice}\n";
     }
 
     private static string NameOf(Outcome outcome) => outcome.ToString().ToLowerInvariant();

@@ -15,7 +15,8 @@ namespace Etcd.App.Commands.Rehearsing;
 internal sealed class RunningMember
 {
     private const string NameSettings =
-        "name the member's settings with --unit, --config-file, --env-file or --manifest, or give its flags after --";
+        "name the member's settings with --unit, --config-file (YAML), --env-file or --manifest. "
+        + "Flags after -- are added to them, such as the --data-dir as this machine sees it";
 
     private readonly ServerLaunch _launch;
     private readonly ParsedCommandLine _parsed;
@@ -25,9 +26,7 @@ internal sealed class RunningMember
     {
         try
         {
-            _launch = run.Flags.ArgumentsBeforeDash == 0 ? new ServerLaunch("the command line", run.Arguments, run.Terminal.Environment)
-                : run.Arguments.Count == 0 ? LaunchFlags.Find(run)
-                : throw new UsageException("etcd rehearse takes only flags; name a snapshot with --snapshot");
+            _launch = FindLaunch(run);
             string? file = _launch.ReadSettings(warn: static _ => { }).FilePath;
             _parsed = CommandLine.Parse(file is null ? _launch.Arguments : ["--config-file", file], _launch.Variables);
         }
@@ -48,12 +47,19 @@ internal sealed class RunningMember
 
     public ServerOptions Options => _parsed.Options;
 
+    /// <summary>Its variables that Go's etcd ignores, and by which this server would demand certificates.</summary>
+    public IEnumerable<string> ObsoleteCaVariables => ((string[])["ETCD_CA_FILE", "ETCD_PEER_CA_FILE"])
+        .Where(name => Options.ConfigFile.Length == 0 && _launch.Variables.GetValueOrDefault(name)?.Length > 0);
+
     public MemberMetadata Identity { get; }
 
     public string LogDirectory => PathOf(Options.Member.LogDirectory);
 
     /// <summary>As the member resolves it.</summary>
     public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
+
+    /// <summary>Whether its settings switch a flag on.</summary>
+    public bool Sets(string flag) => Options.Given.GetValueOrDefault(flag) is ['t' or 'T' or '1', ..];
 
     /// <inheritdoc cref="RunningLog.Open"/>
     public RunningLog? OpenLog(ulong after) => RunningLog.Open(RealFileSystem.Instance, LogDirectory, after);
@@ -70,7 +76,8 @@ internal sealed class RunningMember
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {
             throw new BootException(
-                $"cannot check the settings as the service's user: {failure.Message}",
+                $"cannot run {Environment.ProcessPath} as the service's user: "
+                    + (failure is Win32Exception { NativeErrorCode: var code } ? new Win32Exception(code) : failure).Message,
                 "copy this program to a folder that all users may read, such as /opt, and run it there as root");
         }
     }
@@ -85,5 +92,15 @@ internal sealed class RunningMember
         return owner is { UserId: 0 } or { IsCurrentUser: true }
             ? path
             : throw new BootException($"the member's program belongs to {owner.Name}, so it is not started without your consent", Fix);
+    }
+
+    private static ServerLaunch FindLaunch(CommandRun run)
+    {
+        bool hasDash = run.Flags.ArgumentsBeforeDash == 0;
+        if (!hasDash && run.Arguments.Count > 0)
+            throw new UsageException("etcd rehearse takes only flags; name a snapshot with --snapshot");
+        ServerLaunch launch =
+            hasDash && !LaunchFlags.AreGiven(run) ? new("the command line", [], run.Terminal.Environment) : LaunchFlags.Find(run);
+        return launch with { Arguments = [.. launch.Arguments, .. run.Arguments] };
     }
 }

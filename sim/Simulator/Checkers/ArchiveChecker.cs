@@ -25,7 +25,7 @@ internal sealed class ArchiveChecker(World world)
         Objects = world.Former?.Bucket?.Objects ?? new(),
     };
 
-    /// <summary>Only a removed member knew the timeline, and all others ask the operator (docs/adr/0043).</summary>
+    /// <summary>No member's disk names the timeline, and all members ask the operator (docs/adr/0043).</summary>
     public bool IsOrphaned { get; private set; }
 
     private int OwnTimeline => world.Former is null ? 1 : 2;
@@ -48,6 +48,8 @@ internal sealed class ArchiveChecker(World world)
         world.At(world.Plan.Load, "the bucket heals", Heal);
     }
 
+    private bool IsClaimUnsaved => world.Reached.Contains(SimLogSink.ClaimUnsaved);
+
     public void Check()
     {
         IReadOnlyList<Timeline> timelines = [];
@@ -57,10 +59,11 @@ internal sealed class ArchiveChecker(World world)
             if (world.Scheduler.Now >= end)
             {
                 IEnumerable<ArchiveProblem> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []);
-                IsOrphaned = timelines is [var only] && world.States.Cluster.IsRemoved(only.Head.WriterId)
+                IsOrphaned = timelines is [var only]
+                    && (world.States.Cluster.IsRemoved(only.Head.WriterId) || (only.Head.Sequence == 1 && IsClaimUnsaved))
                     && world.Members.Where(static each => each.IsWanted).All(LacksClaimAndSaysSo);
                 if (IsOrphaned)
-                    world.Reached.Add("only a removed member knew the timeline");
+                    world.Reached.Add("no member's disk names the timeline");
                 else
                     world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
                 return;

@@ -8,12 +8,15 @@ namespace Etcd.Simulation.Cluster;
 /// <param name="reached">Gets what some of the lines say that the run has got to.</param>
 internal sealed class SimLogSink(SimProcess process, List<string>? reached) : ILogSink
 {
+    public const string ClaimUnsaved = "the archive's claim was not saved";
+
     private static readonly Dictionary<string, string> s_milestones = new(StringComparer.Ordinal)
     {
         ["sent the entries that another member had missed"] = "caught up from segments",
         ["cannot read old entries for another member; it gets a snapshot instead"] = "old segment unreadable",
         ["a database snapshot is interrupted; trying to resume it"] = "snapshot interrupted",
         ["applied snapshot"] = "snapshot applied",
+        ["cannot note the archive's timeline in the data directory"] = ClaimUnsaved,
     };
 
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)

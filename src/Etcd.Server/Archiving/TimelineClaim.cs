@@ -32,7 +32,7 @@ internal sealed class TimelineClaim(
     private readonly string _path = Path.Combine(options.MemberDirectory, Claim.FileName);
     private readonly string _urlHash = Claim.HashOf(options.Archive.Store!.Url);
     private volatile Claim? _claim;
-    private bool _hasFile;
+    private bool _hasFile, _isUnsaved;
     private string _place = "";
 
     /// <summary>The claim in the data directory, if it was made at another place and nothing has replaced it.</summary>
@@ -161,7 +161,7 @@ internal sealed class TimelineClaim(
 
     public void Take(TimelineName timeline)
     {
-        if (timeline == Timeline && _claim!.UrlHash == _urlHash)
+        if (timeline == Timeline && _claim!.UrlHash == _urlHash && !_isUnsaved)
             return;
         TimelineName[] earlier = [.. Earlier.Append(Expected).OfType<TimelineName>().Where(each => each != timeline).TakeLast(MostEarlier)];
         Store(new Claim(ArchiveObject.Version, timeline, _claim?.Former) { UrlHash = _urlHash, Earlier = earlier is [] ? null : earlier });
@@ -175,6 +175,8 @@ internal sealed class TimelineClaim(
             Store(null);
         else if (Earlier.Contains(head.Timeline))
             Store(_claim! with { Earlier = [.. Earlier.Where(each => each != head.Timeline)] });
+        else if (_isUnsaved)
+            Store(_claim);
     }
 
     /// <summary>An earlier release's claim names no place, and only the member list tells where its member ran.</summary>
@@ -231,11 +233,14 @@ internal sealed class TimelineClaim(
             {
                 claim.Write(files, options.MemberDirectory);
             }
+            _isUnsaved = false;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The backup goes on, also with a full disk.
-            log.Warn("cannot note the archive's timeline in the data directory", LogField.Error(failure));
+            // The backup goes on, also with a full disk. The next segment or judgement tries again.
+            if (!_isUnsaved)
+                log.Warn("cannot note the archive's timeline in the data directory", LogField.Error(failure));
+            _isUnsaved = true;
         }
     }
 }

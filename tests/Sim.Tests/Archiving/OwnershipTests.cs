@@ -4,6 +4,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Server;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
+using Etcd.TestKit.Disks;
 
 namespace Etcd.Simulation.Tests.Archiving;
 
@@ -280,6 +281,25 @@ public sealed class OwnershipTests
         cluster.Boot();
         cluster.Write(30, valueBytes: 100);
         AssertContinuedAfterTheOutage(cluster);
+    }
+
+    [Fact]
+    public void Claim_ThatAFullDiskRejected_IsSavedLater()
+    {
+        var cluster = new ArchivingCluster(1);
+        cluster.Kill();
+        SimMember member = cluster.Members[0];
+        member.Disk.DeleteFile($"/data/member/{Claim.FileName}");
+        member.Disk.Fault = static at => at.Path.Contains(Claim.FileName, StringComparison.Ordinal) ? DiskFault.NoSpace : DiskFault.None;
+        cluster.Boot();
+        cluster.Write(5);
+        cluster.Idle(15);
+        member.Disk.Fault = null;
+        Assert.Null(Claim.Read(member.Disk, "/data/member"));
+
+        cluster.Idle(15);
+
+        Assert.Equal(cluster.Timeline.Name, Claim.Read(member.Disk, "/data/member")?.Timeline);
     }
 
     [Fact]

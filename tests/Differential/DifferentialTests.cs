@@ -1,5 +1,4 @@
 using System.Globalization;
-using Etcd.TestKit.Tiers;
 
 namespace Differential;
 

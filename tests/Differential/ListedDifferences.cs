@@ -32,8 +32,10 @@ internal static class ListedDifferences
     private static readonly (string Row, Func<Exchange, bool> Covers)[] s_rejected =
     [
         ("unknown `sort_target`", static e => e.Ours.Is(EtcdError.InvalidSortOption) && e.IsBefore(6)),
-        ("unknown alarm action", static e => e.Request is AlarmRequest alarm && !(Enum.IsDefined(alarm.Action) && Enum.IsDefined(alarm.Alarm))),
-        ("raising an alarm of type `NONE`", static e => e.Request is AlarmRequest { Alarm: AlarmType.None, Action: not 0 }),
+        ("unknown alarm action", static e => e.Request is AlarmRequest alarm
+            && !(Enum.IsDefined(alarm.Action) && Enum.IsDefined(alarm.Alarm))),
+        ("raising an alarm of type `NONE`", static e =>
+            e.Request is AlarmRequest { Alarm: AlarmType.None, Action: not AlarmRequest.Types.AlarmAction.Get }),
         ("a put with `ignore_value` or `ignore_lease` after", static e => e.Ours.Is(EtcdError.DuplicateKey)
             && e.Has<DeleteRangeRequest>(d => d.RangeEnd.Span is [0]) && e.Has<PutRequest>(p => p.IgnoreValue || p.IgnoreLease)),
         ("the other lease calls", static e => e.IsDenied && Dispute.NestedRights.Concerns(e.Release)
@@ -70,8 +72,11 @@ internal static class ListedDifferences
     [
         ("keys that sort alike", static (e, part) =>
         {
-            if (part is not RangeResponse { Count: > 12 } range || !e.Has<RangeRequest>(static one => one.SortTarget != 0))
+            if (part is not RangeResponse { Count: > 12 } range
+                || !e.Has<RangeRequest>(static one => one.SortTarget != RangeRequest.Types.SortTarget.Key))
+            {
                 return;
+            }
             Responses.Sort(range.Kvs, static pair => pair.Key.ToBase64());
             if (range.More)
                 range.Kvs.Clear();

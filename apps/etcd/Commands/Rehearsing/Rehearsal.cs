@@ -37,9 +37,9 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             scratch.Cancellation.ThrowIfCancellationRequested();
             return _report;
         }
-        catch (Exception) when (scratch.Shortage is { } shortage)
+        catch (Exception failure) when (scratch.Shortage is { } shortage)
         {
-            throw shortage;
+            throw new BootException(shortage.Message, shortage.Cure, cause: failure);
         }
     }
 

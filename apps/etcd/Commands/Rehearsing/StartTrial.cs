@@ -56,6 +56,7 @@ internal sealed class StartTrial
             WorkingDirectory = _scratch.Root,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            UseShellExecute = false,
         };
         foreach (string name in start.Environment.Keys.Except(["PATH", "DOTNET_ROOT"]).ToArray())
             start.Environment.Remove(name);

@@ -16,6 +16,9 @@ internal sealed class ObservedState
 
     public List<AlarmMember> Alarms { get; } = [];
 
+    /// <summary>Revisions that may have deleted a key and put it again. Go's etcd loses that key in a compaction at one.</summary>
+    public HashSet<long> UnsafeCompactions { get; } = [];
+
     public bool IsAuthOn { get; private set; }
 
     /// <summary>Two kinds of alarms have overlapped since there was none.</summary>
@@ -35,6 +38,9 @@ internal sealed class ObservedState
         {
             case CompactionRequest compaction:
                 Known = Known with { Compacted = compaction.Revision };
+                break;
+            case TxnRequest txn when Mutator.PartsOf(txn).Any(static part => part is DeleteRangeRequest { RangeEnd.Span: [0] }):
+                UnsafeCompactions.Add(Known.Revision);
                 break;
             case AuthEnableRequest or AuthDisableRequest:
                 IsAuthOn = call.Request is AuthEnableRequest;

@@ -44,7 +44,12 @@ internal sealed class StepSource
         // A spoiled change of the membership could cost the quorum, or name another host.
         if (service != "Cluster" && _chance.Chance(1200))
             call = call with { Bytes = new Mutator(_chance).Spoil(request) };
-        return call.Request is LeaseGrantRequest { TTL: < LeaseSeconds } or LeaseGrantRequest { ID: 0 } ? Next() : call;
+        return call.Request switch
+        {
+            LeaseGrantRequest { TTL: < LeaseSeconds } or LeaseGrantRequest { ID: 0 } => Next(),
+            CompactionRequest compaction when _state.UnsafeCompactions.Contains(compaction.Revision) => Next(),
+            _ => call,
+        };
     }
 
     private (string, IMessage) OnKeys() => _chance.Below(100) switch

@@ -57,7 +57,9 @@ public sealed class DifferentDataTests : IAsyncDisposable
         await Wait.UntilAsync(() => a.IsReady && b.IsReady, "no quorum");
         Member empty = await StartAsync("c");
         string cure = (await empty.RefusalAsync()).Cure;
-        Assert.StartsWith("c (this member): revision 1, 0 keys; a: revision 2, 1 keys; b: revision 2, 1 keys; replace this member", cure, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "c (this member): revision 1, 0 keys; a: revision 2, 1 keys; b: revision 2, 1 keys; ", cure, StringComparison.Ordinal);
+        Assert.Contains("#if-the-members-differ. Otherwise, replace this member", cure, StringComparison.Ordinal);
         Assert.False(empty.IsReady);
         await _cluster.StopAsync("c");
         await a.PutSoonAsync("k");

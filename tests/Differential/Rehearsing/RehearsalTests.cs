@@ -97,10 +97,13 @@ public sealed class RehearsalTests
         using var member = new RehearsedMember();
         member.Run("put a 1", "user add root:secret", "auth enable");
         string file = pki.Write("variables", $"ETCD_CA_FILE={pki.CaFile}\nETCD_AUTH_LEGACY_CLIENTS=true\nETCD_ENABLE_V2=true\n");
+        File.AppendAllText(file, "ETCD_FIRST_TYPO=1\nETCD_SECOND_TYPO=1\n");
 
         string report = member.Rehearse(0, "Go's etcd ignores ETCD_CA_FILE", Root, $"--env-file={file}");
 
         Assert.Contains("the v2 API is on", report, StringComparison.Ordinal);
+        Assert.Contains("ETCD_FIRST_TYPO", report, StringComparison.Ordinal);
+        Assert.Contains("ETCD_SECOND_TYPO", report, StringComparison.Ordinal);
         Assert.DoesNotMatch("LEGACY_CLIENTS|still works", report);
     }
 

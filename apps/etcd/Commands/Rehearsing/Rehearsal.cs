@@ -52,7 +52,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             _report.Add("settings", Outcome.Ok, $"this server accepts the settings and files of {member.Origin}");
         foreach (BootException problem in check.Problems)
             _report.Add("settings", Outcome.Failed, problem.Message, problem.Cure);
-        foreach (string warning in check.Warnings.ExceptBy(member.ObsoleteCaVariables, static each => each.Split(' ')[0]))
+        foreach (string warning in check.Warnings.Where(each => !member.ObsoleteCaVariables.Contains(each.Split(' ')[0])))
             _report.Add("settings", Outcome.Warning, warning);
         foreach (string variable in member.ObsoleteCaVariables)
         {

@@ -6,7 +6,6 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
-using CommandLine = Etcd.Hosting.Configuration.CommandLine;
 
 namespace Etcd.App.Commands.Adopting;
 
@@ -31,9 +30,7 @@ internal sealed class ExistingMember
                     + "first move them into such a file. For another unit or pod, use --unit or --manifest",
                 cause: unknown);
         }
-        string? configFile = _launch.ReadSettings(warn: static _ => { }).FilePath;
-        ParsedCommandLine parsed =
-            CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);
+        ParsedCommandLine parsed = _launch.Parse(out string? configFile);
         foreach (string warning in parsed.Warnings)
             run.Note($"warning: {warning}");
         Options = parsed.Failure is null ? parsed.Options : throw new SettingsException($"{_launch.Origin}: {parsed.Failure}");
@@ -65,7 +62,7 @@ internal sealed class ExistingMember
     public bool IsPod => _file is null && _launch.Unit is null;
 
     /// <summary>As the member resolves it.</summary>
-    public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
+    public string PathOf(string path) => _launch.PathOf(path);
 
     /// <summary>Tries the change on the text alone.</summary>
     /// <exception cref="BootException">The file cannot take it.</exception>

@@ -7,7 +7,6 @@ using Etcd.Protocol.Raft;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 using Etcd.Wal;
-using CommandLine = Etcd.Hosting.Configuration.CommandLine;
 
 namespace Etcd.App.Commands.Rehearsing;
 
@@ -27,8 +26,7 @@ internal sealed class RunningMember
         try
         {
             _launch = FindLaunch(run);
-            string? file = _launch.ReadSettings(warn: static _ => { }).FilePath;
-            _parsed = CommandLine.Parse(file is null ? _launch.Arguments : ["--config-file", file], _launch.Variables);
+            _parsed = _launch.Parse(out _);
         }
         catch (SettingsException unknown)
         {
@@ -56,7 +54,7 @@ internal sealed class RunningMember
     public string LogDirectory => PathOf(Options.Member.LogDirectory);
 
     /// <summary>As the member resolves it.</summary>
-    public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
+    public string PathOf(string path) => _launch.PathOf(path);
 
     /// <summary>Whether its settings switch a flag on.</summary>
     public bool Sets(string flag) => Options.Given.GetValueOrDefault(flag) is ['t' or 'T' or '1', ..];

@@ -188,6 +188,10 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
     public ReadOnlySpan<byte> RecordAt(BoltPlace place, scoped ref byte[]? buffer) =>
         format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place), ref buffer);
 
+    /// <summary>As <see cref="RecordAt"/>, for a place that was verified some time ago.</summary>
+    public RecordInParts InPartsAt(BoltPlace place, scoped ref byte[]? buffer) =>
+        new(RecordAt(place, ref buffer), format.Key is null ? transaction : null);
+
     /// <summary>On a page, the key lies right before its value.</summary>
     public ReadOnlySpan<byte> KeyAt(BoltPlace put) => transaction.ValueAt(new BoltPlace(put.Offset - RevisionKey.Bytes, RevisionKey.Bytes));
 

@@ -25,6 +25,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     private int _next;
     // Of the next record, which a piece has ended in.
     private int _writtenBytes;
+    private bool _waitsForClient;
 
     /// <summary>Encoded size of all pairs.</summary>
     public long Bytes { get; private set; }
@@ -63,6 +64,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     /// <summary>Before the records wait for a client: from here on, a commit frees the memory of the view's batches.</summary>
     public void LeaveBatches()
     {
+        _waitsForClient = true;
         foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
         {
             if (place.Batch < 0)
@@ -168,12 +170,12 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return _writtenBytes == 0;
     }
 
-    // Before any place is changed, so that damage in the newer view leaves them all in the old one.
+    // Before any place is changed, so that damage in either view leaves them all in the old one.
     private bool CanMoveTo(BackendView newer, long maxCopiedBytes)
     {
         try
         {
-            return BytesMissingIn(newer) <= maxCopiedBytes;
+            return CanCopyMissing(newer, maxCopiedBytes);
         }
         catch (Exception damage) when (damage is Foundation.CorruptException or Protocol.Errors.EtcdException)
         {
@@ -181,24 +183,33 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         }
     }
 
-    private long BytesMissingIn(BackendView newer)
+    private bool CanCopyMissing(BackendView newer, long maxBytes)
     {
         var finder = new RecordFinder(newer);
-        long bytes = 0;
+        byte[]? buffer = null;
         foreach (RecordPlace place in _places.AsSpan(_next, _count - _next))
         {
             if (place.Batch == IsKept || !finder.TryFind(RevisionAt(place), out _))
-                bytes += place.Bytes;
+                maxBytes -= RecordAt(place, ref buffer).Whole.Length;
+            if (maxBytes < 0)
+                return false;
         }
-        return bytes;
+        return true;
     }
 
-    private RecordInParts RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch switch
+    /// <summary>While a response waits, its pages may leave the cache and come back damaged, so its records are checked again.</summary>
+    private RecordInParts RecordAt(in RecordPlace place, scoped ref byte[]? buffer)
     {
-        IsKept => (ReadOnlySpan<byte>)_kept![place.Index],
-        IsUncommitted => _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place)),
-        _ => _view.RecordAt(place, ref buffer),
-    };
+        if (place.Batch == IsKept)
+            return (ReadOnlySpan<byte>)_kept![place.Index];
+        if (!_waitsForClient)
+            return _view.RecordAt(place, ref buffer);
+        if (_view.Pages.Format.Quarantine is not null)
+            _view.Admit(RevisionAt(place));
+        return place.Batch == IsUncommitted
+            ? _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place))
+            : _view.Pages.InPartsAt(place.InPage, ref buffer);
+    }
 
     private Revision RevisionAt(in RecordPlace place)
     {
@@ -206,6 +217,8 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
             return _uncommitted![place.Index].Revision;
         if (place.Batch != RecordPlace.InPages)
             return _view.Batches[place.Batch].Records[place.Index].Revision;
-        return RevisionKey.Parse(_view.Pages.KeyAt(place.InPage), out _);
+        ReadOnlySpan<byte> key = _view.Pages.KeyAt(place.InPage);
+        _view.Pages.Transaction.Verify(key);
+        return RevisionKey.Parse(key, out _);
     }
 }

@@ -1,7 +1,9 @@
 using System.Buffers;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Mvcc;
 using Etcd.Store.Watch;
@@ -24,6 +26,7 @@ public sealed class RecordInPartsTests
         Put,
         PreviousOfADeletion,
         RangeBeforeTheCommit,
+        RangeAfterTheCommit,
     }
 
     public static TheoryData<Reader> Readers => new(Enum.GetValues<Reader>());
@@ -57,14 +60,48 @@ public sealed class RecordInPartsTests
         Assert.True(_sent.WrittenSpan.IndexOf(s_value) > 0);
     }
 
+    /// <summary>The quarantine gives the damaged blocks new checksums.</summary>
+    [Theory]
+    [MemberData(nameof(Readers))]
+    public void Part_OfARecordInQuarantine_IsNotSent(Reader reader)
+    {
+        static void Quarantine(StoreFixture fixture) => Assert.True(new DatabaseDamage(fixture.Backend).Quarantine(static _ => true));
+
+        Exception? failure = Xunit.Record.Exception(() => Send(reader, damagedAt: 150_000, afterDamage: Quarantine));
+
+        Assert.Equal(EtcdError.RecordDamaged, Assert.IsType<EtcdException>(failure).Error);
+    }
+
+    /// <summary>A timer calls <see cref="StoredReply.CatchUp"/>, so an exception there would end the process.</summary>
+    [Fact]
+    public void DamagedRecord_CompactedWhileItWaits_FailsOnlyItsResponse()
+    {
+        using var fixture = new StoreFixture(hasChecksums: true);
+        ByteString key = ByteString.CopyFromUtf8("k");
+        fixture.Put(new PutRequest { Key = key, Value = ByteString.CopyFrom(s_value) });
+        fixture.Backend.CommitNow();
+        Assert.Null(fixture.Store.Range(new RangeRequest { Key = key }.ToByteArray(), out RangeReply? opened));
+        using RangeReply reply = opened!;
+        fixture.Compact(fixture.Put("k", "newer").Revision);
+        fixture.FinishCompactions();
+        fixture.Backend.CommitNow();
+        Damage(fixture, offset: 150_000);
+
+        Assert.True(reply.CatchUp());
+
+        Assert.Throws<CorruptException>(() => reply.WriteNext(_sent, 2 * ValueBytes));
+    }
+
     /// <summary>Sends the start of the value, commits, damages one byte of it in the file, and sends the rest.</summary>
-    private void Send(Reader reader, int? damagedAt, bool encrypts = false)
+    private void Send(Reader reader, int? damagedAt, bool encrypts = false, Action<StoreFixture>? afterDamage = null)
     {
         var littleMemory = new MvccOptions { Memory = new(Heaps.WithEvents(100_000)) };
         using var fixture = new StoreFixture(options: littleMemory, encrypts: encrypts, hasChecksums: true);
         ByteString key = ByteString.CopyFromUtf8("k");
         long revision = fixture.Put(new PutRequest { Key = key, Value = ByteString.CopyFrom(s_value) }).Revision;
-        if (reader == Reader.RangeBeforeTheCommit)
+        if (reader == Reader.RangeAfterTheCommit)
+            fixture.Backend.CommitNow();
+        if (reader is Reader.RangeBeforeTheCommit or Reader.RangeAfterTheCommit)
         {
             Assert.Null(fixture.Store.Range(new RangeRequest { Key = key }.ToByteArray(), out RangeReply? opened));
             using RangeReply reply = opened!;
@@ -88,6 +125,7 @@ public sealed class RecordInPartsTests
             fixture.Backend.CommitNow();
             if (damagedAt is { } offset)
                 Damage(fixture, offset);
+            afterDamage?.Invoke(fixture);
             while (sendPart())
             {
             }

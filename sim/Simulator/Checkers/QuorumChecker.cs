@@ -23,8 +23,9 @@ internal sealed class QuorumChecker(World world)
         if (quorum.Length < cluster.Quorum || quorum.Length == world.Members.Count)
             return;
         world.Network.MendAmong(quorum);
-        SimMember[] off =
-            [.. world.Members.Except(quorum).Where(each => each is { IsWanted: true, HasDamage: false } && _chance.Chance(6000))];
+        // Without pre-vote, a member that is heard but hears nobody can restart the others' election timers forever, as in Go.
+        SimMember[] off = [.. world.Members.Except(quorum).Where(each =>
+            each is { IsWanted: true, HasDamage: false } && (_chance.Chance(6000) || each.StartOptions is { PreVote: false }))];
         foreach (SimMember machine in off)
         {
             machine.StaysOff = true;

@@ -68,11 +68,8 @@ public sealed class Callers(IMember member)
     /// <summary>Proposes a decoded request, without its unknown fields. Protobuf's parser also keeps a field of the wrong type as unknown,
     /// and Go's etcd before 3.7 crashes at such an entry, at every start again.</summary>
     public ValueTask<ApplyResult> ProposeAsync<T>(ServerCall call, RequestKind kind, T request)
-        where T : IMessage<T>, new()
-    {
-        MessageParser<T> parser = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
-        return ProposeAsync(call, kind, parser.ParseFrom(request.ToByteArray()).ToByteArray());
-    }
+        where T : IMessage<T>, new() =>
+        ProposeAsync(call, kind, KnownFields<T>.Parser.ParseFrom(request.ToByteArray()).ToByteArray());
 
     /// <summary>Proposes a request in the caller's name.</summary>
     /// <param name="request">It must have passed a reader that rejects fields of the wrong type.</param>
@@ -161,5 +158,11 @@ public sealed class Callers(IMember member)
         }
         call.Caller = caller ?? (call.Caller?.Proof.HasFlag(Credentials.V2User) == true ? call.Caller : null);
         return IdentityOf(caller);
+    }
+
+    private static class KnownFields<T>
+        where T : IMessage<T>, new()
+    {
+        public static MessageParser<T> Parser { get; } = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
     }
 }

@@ -114,6 +114,6 @@ public sealed class ComparedReplay(IFileSystem files, string earlierPath, string
             _result.Differences.Insert(0, difference);
             _result.Suspect = _rejectionBefore.GetValueOrDefault(difference.FirstRevision);
         }
-        _result.Records = keys.Records;
+        (_result.Records, _result.NewestComparedPut) = (keys.Records, keys.NewestPut);
     }
 }

@@ -24,6 +24,9 @@ public sealed class ReplayComparison
     /// <summary>The records of keys that both databases have.</summary>
     public long Records { get; internal set; }
 
+    /// <inheritdoc cref="KeyComparison.NewestPut"/>
+    public long NewestComparedPut { get; internal set; }
+
     /// <summary>The entries have written v2 keys, which are in no database.</summary>
     public bool HasV2Keys { get; internal set; }
 }

@@ -14,6 +14,9 @@ public sealed record MoveReport(
 {
     public const string AlarmId = "alarm";
 
+    /// <summary>Null unless listing them has failed.</summary>
+    public string? WhyAlarmsAreUnknown { get; private init; }
+
     public int ActionCount => Differences.Count(static difference => difference.NeedsAction);
 
     public static MoveReport Of(SecurityFacts facts)
@@ -55,7 +58,11 @@ public sealed record MoveReport(
         }
         catch (EtcdClientException failure)
         {
-            return this with { NotSeen = [.. NotSeen, $"the alarms ({failure.Cause}); do not move while one is raised"] };
+            return this with
+            {
+                NotSeen = [.. NotSeen, $"the alarms ({failure.Cause}); do not move while one is raised"],
+                WhyAlarmsAreUnknown = failure.Cause,
+            };
         }
     }
 

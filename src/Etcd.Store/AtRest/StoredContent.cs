@@ -47,11 +47,14 @@ public sealed record StoredContent(
     }
 
     /// <summary>Of the last record, or of the last compaction if that has removed the record.</summary>
-    public static long ReadRevision(BoltReadTransaction transaction) => Math.Max(
-        Math.Max(1, DatabaseSummary.LastRevision(transaction)),
+    public static long ReadRevision(BoltReadTransaction transaction) =>
+        Math.Max(Math.Max(1, DatabaseSummary.LastRevision(transaction)), ReadCompactedRevision(transaction));
+
+    /// <summary>Of the newest compaction, also if it is still under way; 0 if there was none.</summary>
+    internal static long ReadCompactedRevision(BoltReadTransaction transaction) =>
         transaction.Bucket(BucketNames.Of(Bucket.Meta)).TryGet(MetaRecords.ScheduledCompaction, out ReadOnlySpan<byte> compacted)
             ? RevisionKey.Parse(compacted, out _).Main
-            : 0);
+            : 0;
 
     private static string[] NamesIn(BoltReadTransaction transaction, DatabaseFormat format, Bucket name) =>
         transaction.TryGetBucket(BucketNames.Of(name), out BoltBucket bucket)

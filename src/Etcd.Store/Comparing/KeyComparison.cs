@@ -1,5 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Protocol.Wire;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
@@ -13,12 +14,15 @@ public sealed class KeyComparison(BoltReadTransaction left, BoltReadTransaction 
 {
     private const long MostResidentBytes = 64 << 20;
 
-    private readonly long _compacted = Math.Max(CompactedRevision(left), CompactedRevision(right));
+    private readonly long _compacted = Math.Max(StoredContent.ReadCompactedRevision(left), StoredContent.ReadCompactedRevision(right));
     private readonly HashSet<ByteString> _unevenlyCompacted = [];
     private long _residentBytes, _differences, _firstRevision = long.MaxValue;
 
     /// <summary>The records that both databases have, so far. Any thread.</summary>
     public long Records { get; private set; }
+
+    /// <summary>The revision of the newest value that both databases have.</summary>
+    public long NewestPut { get; private set; }
 
     /// <param name="lastRevision">Later records are left out.</param>
     /// <returns>Null if both have the same keys and history.</returns>
@@ -29,13 +33,15 @@ public sealed class KeyComparison(BoltReadTransaction left, BoltReadTransaction 
         {
             int order = !inFirst ? 1 : !inSecond ? -1 : first.Key.SequenceCompareTo(second.Key);
             ReadOnlySpan<byte> record = order <= 0 ? first.Value : second.Value;
-            long revision = RevisionKey.Parse(order <= 0 ? first.Key : second.Key, out _).Main;
+            long revision = RevisionKey.Parse(order <= 0 ? first.Key : second.Key, out bool isTombstone).Main;
             if (revision > lastRevision)
                 break;
             if (order != 0 && revision <= _compacted)
                 _unevenlyCompacted.Add(KeyOf(record));
             else if (order != 0 || !record.SequenceEqual(second.Value))
                 Count(revision);
+            else if (!isTombstone)
+                NewestPut = revision;
             Records += order == 0 ? 1 : 0;
             Pass(record.Length);
             (inFirst, inSecond) = (order <= 0 ? first.Next() : inFirst, order >= 0 ? second.Next() : inSecond);
@@ -51,17 +57,12 @@ public sealed class KeyComparison(BoltReadTransaction left, BoltReadTransaction 
         BoltCursor newest = RecordsOf(left);
         return !newest.Last() || (right.Bucket(BucketNames.Of(Bucket.Key)).TryGet(newest.Key, out ReadOnlySpan<byte> later)
             ? later.SequenceEqual(newest.Value)
-            : RevisionKey.Parse(newest.Key, out _).Main <= CompactedRevision(right));
+            : RevisionKey.Parse(newest.Key, out _).Main <= StoredContent.ReadCompactedRevision(right));
     }
 
     private static BoltCursor RecordsOf(BoltReadTransaction database) => database.Bucket(BucketNames.Of(Bucket.Key)).Cursor();
 
     private static ByteString KeyOf(ReadOnlySpan<byte> record) => ByteString.CopyFrom(KeyValueFields.Parse(record).Key);
-
-    private static long CompactedRevision(BoltReadTransaction database) =>
-        database.Bucket(BucketNames.Of(Bucket.Meta)).TryGet(MetaRecords.ScheduledCompaction, out ReadOnlySpan<byte> value)
-            ? RevisionKey.Parse(value, out _).Main
-            : 0;
 
     private void CompareAtCompaction()
     {

@@ -75,6 +75,8 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             if (difference.Id != "legacy-clients" || !member.Sets("auth-legacy-clients"))
                 _report.Add("cluster", outcome, difference.What, difference.Fix);
         }
+        if (doctor.WhyAlarmsAreUnknown is { } cause)
+            _report.Add("cluster", Outcome.Incomplete, $"cannot list the alarms: {cause}", "repeat this when the cluster has a quorum");
         foreach (string gap in doctor.Gaps)
             _report.Add("cluster", Outcome.Warning, $"doctor has not seen everything: {gap}");
         int others = doctor.Differences.Count - shown.Length;
@@ -94,7 +96,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
                 "replay", Outcome.Failed, $"the result differs from Go's database in {difference}{cause}",
                 "do not move yet; see docs/start/rehearse.md#if-the-result-differs");
         }
-        if (replay.Differences.Count == 0 && replay.LastRevision > replay.FirstRevision)
+        if (replay.Differences.Count == 0 && replay.NewestComparedPut > replay.FirstRevision)
         {
             _report.Add(
                 "replay", Outcome.Ok,
@@ -104,7 +106,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         else if (replay.Differences.Count == 0)
         {
             _report.Add(
-                "replay", Outcome.Incomplete, "no entry has changed a key, so no write was compared",
+                "replay", Outcome.Incomplete, "the entries have left no new value in the database, so no write was compared",
                 "repeat this while clients write, with a longer --duration, or with an older --snapshot");
         }
         if (replay.FirstRevision > 1)

@@ -91,6 +91,54 @@ public sealed class RehearsalTests
     }
 
     [Fact]
+    public void Cluster_WithoutAQuorum_IsNotOk()
+    {
+        using var member = new RehearsedMember();
+        member.Run("put a 1", $"member add absent --peer-urls=http://127.0.0.1:{Ports.Next()}");
+
+        member.Rehearse(2, "cannot list the alarms");
+    }
+
+    [Fact]
+    public void Writes_ThatACompactionHasRemoved_AreNotOk()
+    {
+        using var member = new RehearsedMember();
+        member.Run("put old 1");
+        string snapshot = member.SaveSnapshot();
+        member.Run("put a 1", "del a", "compaction 4 --physical");
+
+        member.Rehearse(2, "no write was compared", snapshot);
+    }
+
+    /// <summary>A program in a container has no file on this machine either.</summary>
+    [Fact]
+    public void GoProgram_WithoutAFileOnThisMachine_RunsOnlyWithConsent()
+    {
+        using var folder = new TempDirectory();
+        File.Copy(EtcdProgram.Debian(), folder.Combine("etcd"));
+        using var member = new RehearsedMember(folder.Combine("etcd"));
+        member.Run("put a 1");
+        File.Delete(folder.Combine("etcd"));
+        string consent = $"--go-program=/proc/{member.Server.ProcessId}/exe";
+
+        member.Rehearse(1, consent);
+        member.Rehearse(0, Ok, consent);
+    }
+
+    [Fact]
+    public void ServerOnTheCopy_EndsWithAKilledRehearsal()
+    {
+        using var member = new RehearsedMember();
+        string program = member.Folder.Combine("slow-etcd"), started = member.Folder.Combine("started");
+        File.WriteAllText(program, $"#!/bin/sh\nln -s /proc/$$ {started}\nsleep 1\nkill -KILL $PPID\nexec sleep 300\n");
+        RealTool.Run("/bin/chmod", ["+x", program]);
+
+        Assert.Equal(137, RealTool.Run("/usr/bin/env", member.Command($"--go-program={program}")).ExitCode);
+
+        Wait.Until(() => !Directory.Exists($"{started}/cwd/."), "the server on the copy still runs");
+    }
+
+    [Fact]
     public void Variables_BesideFlags_AreJudged()
     {
         using var pki = new TestPki();

@@ -80,16 +80,20 @@ internal sealed class RunningMember
         }
     }
 
-    /// <summary>The program that has the database open, by a path that also leads into a container.</summary>
-    /// <exception cref="BootException">It is unknown, or another user could have replaced it.</exception>
+    /// <summary>The program that has the database open.</summary>
+    /// <exception cref="BootException">It is unknown, or another user or a container could have replaced it.</exception>
     public string FindProgram()
     {
-        const string Fix = $"name the server of Go's etcd with --{RehearseCommand.GoProgram}";
-        string path = $"/proc/{RealFileSystem.Instance.FindLockHolder(PathOf(Options.Member.DatabasePath))}/exe";
-        FileOwner owner = FileOwner.Of(path) ?? throw new BootException("cannot see which program the member runs", Fix);
-        return owner is { UserId: 0 } or { IsCurrentUser: true }
-            ? path
-            : throw new BootException($"the member's program belongs to {owner.Name}, so it is not started without your consent", Fix);
+        const string Flag = $"--{RehearseCommand.GoProgram}";
+        string link = $"/proc/{RealFileSystem.Instance.FindLockHolder(PathOf(Options.Member.DatabasePath))}/exe";
+        if (FileOwner.Of(link) is null || new FileInfo(link).LinkTarget is not { } path)
+            throw new BootException("cannot see which program the member runs", $"name the server of Go's etcd with {Flag}");
+        string? doubt = FileStatus.IdentityOf(path) != FileStatus.IdentityOf(link) ? "is in a container, or its file was replaced"
+            : FileOwner.Of(path) is { UserId: not 0, IsCurrentUser: false } owner ? $"belongs to {owner.Name}"
+            : null;
+        return doubt is null ? path : throw new BootException(
+            $"the member's program {doubt}, so it is not started as {FileStatus.CurrentUser} without your consent",
+            $"if you trust it, add {Flag}={link}; or name your own copy of Go's etcd there");
     }
 
     private static ServerLaunch FindLaunch(CommandRun run)

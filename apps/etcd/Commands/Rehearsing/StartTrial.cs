@@ -146,6 +146,7 @@ internal sealed class StartTrial
         patience.CancelAfter(s_limit);
         try
         {
+            using var guard = new OrphanGuard(server);
             if (await WaitUntilServingAsync(server, patience.Token) is not { } served)
                 return null;
             ProcessEnd.Terminate(server.Id);

@@ -8,7 +8,7 @@ namespace Differential;
 public sealed class DisputeTests
 {
     // In base64, YQ== is the key a, which the user may only write, and Yg== is b, for which the user has no right.
-    private const string NestedPut = """{"success":[{"request_txn":{"success":[{"request_put":{"key":"Yg=="}}]}}]}""";
+    internal const string NestedPut = """{"success":[{"request_txn":{"success":[{"request_put":{"key":"Yg=="}}]}}]}""";
     private const string User = "user0";
 
     private static readonly Call s_noSpace = Parse("Alarm", """{"action":"ACTIVATE","alarm":"NOSPACE"}""");

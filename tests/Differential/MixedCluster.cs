@@ -53,7 +53,7 @@ internal sealed class MixedCluster : IDisposable
     public async Task<Response> SendAsync(Side side, Call call)
     {
         // Each cluster makes its own id for a new member, so a request that has none means the last learner.
-        if (call.Method is "MemberRemove" or "MemberUpdate" or "MemberPromote")
+        if (call.Method is "MemberRemove" or "MemberUpdate")
             call = call with { Bytes = ByteString.CopyFrom([.. new MemberRemoveRequest { ID = _learnerId }.ToByteArray(), .. call.Bytes]) };
         Response response = await ClientOf(side, call.User).SendAsync(call, await TokenOfAsync(side, call.User));
         if (response.Messages is [MemberAddResponse added])

@@ -67,11 +67,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         if (!watchesDisk && !Revisions.MayDiffer(first, facts) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;
         await Task.Delay(watchesDisk ? s_diskWatch : s_secondLook, clock, cancellationToken);
-        ClusterFacts last = facts with
-        {
-            Members = await Task.WhenAll(
-                facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))),
-        };
+        ClusterFacts last = await ReadAllAgainAsync(facts, cancellationToken);
         return last with { RevisionsDiffer = Revisions.Differ(first, facts, last) };
     }
 
@@ -151,7 +147,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     {
         MemberFacts[] comparable = [.. facts.Answering.Where(static member => member is { Revision: > 0, HasNoData: false, IsLearner: false })];
         if (comparable.Length < 2)
-            return facts;
+            return facts.Answering.Count() < 2 ? facts : await ReadAllAgainAsync(facts, cancellationToken);
         long revision = comparable.Min(static member => member.Revision);
         async Task<MemberFacts> HashAsync(MemberFacts member)
         {
@@ -168,6 +164,12 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             LacksComparableHashes = compactions.Length < comparable.Length || compactions.Distinct().Count() > 1,
         };
     }
+
+    private async Task<ClusterFacts> ReadAllAgainAsync(ClusterFacts facts, CancellationToken cancellationToken) => facts with
+    {
+        Members = await Task.WhenAll(
+            facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))),
+    };
 
     private Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken) =>
         ReadAsync(before with { Metrics = MetricSamples.None }, cancellationToken);

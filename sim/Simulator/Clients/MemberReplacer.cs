@@ -75,8 +75,12 @@ internal sealed class MemberReplacer(World world)
     /// never learns of that here.</summary>
     public void ForgetRemoved(Member leader)
     {
-        foreach (SimMember old in world.Members.FindAll(machine =>
-            machine.IsBeingRemoved && leader.Cluster.Current.IsRemoved(machine.MemberId)))
+        // A machine that has never started does not know its id, and only the removal of dead members can have hit it.
+        bool IsRemoved(SimMember machine) => machine.MemberId == 0
+            ? world.Plan.RemovesDead && !Lists(world.States.Cluster.Members, machine.Options.PeerUrls[0])
+            : machine.IsBeingRemoved && leader.Cluster.Current.IsRemoved(machine.MemberId);
+
+        foreach (SimMember old in world.Members.FindAll(IsRemoved))
         {
             old.IsWanted = false;
             old.Kill();

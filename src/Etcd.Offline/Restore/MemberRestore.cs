@@ -55,10 +55,10 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     }
 
     /// <param name="name">Of this member.</param>
-    /// <param name="revision">The store continues here, and all before counts as compacted.</param>
+    /// <param name="revision">The store continues here, and all before counts as compacted. Null keeps the history.</param>
     /// <param name="v2">Of the old cluster; gets the new members.</param>
     /// <param name="version">The old cluster's; null lets the members decide.</param>
-    public MemberMetadata Write(IReadOnlyList<StoredMember> members, string name, long revision, V2Store v2, ClusterVersion? version)
+    public MemberMetadata Write(IReadOnlyList<StoredMember> members, string name, long? revision, V2Store v2, ClusterVersion? version)
     {
         var cluster = new NewCluster(members) { Removed = Removed };
         using (BoltDatabase database = _databases.Write(draft.Database, FirstMapBytes))

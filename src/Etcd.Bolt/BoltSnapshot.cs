@@ -31,6 +31,9 @@ public sealed class BoltSnapshot : IDisposable
     {
         ReadAheadOf(_position + buffer.Length);
         long start = _position, end = start + Transaction.ReadPrefetched(start, buffer);
+        // The rest of a large page may have left the cache since an earlier call verified it.
+        if (start >= (long)PageId.FirstData * _pageSizeBytes && Math.Min(end, _contentEnd) - start is > 0 and var rest)
+            Transaction.Verify(Transaction.View.Bytes(start, (int)rest));
         while (_position < end)
         {
             if (_position == _pageEnd)

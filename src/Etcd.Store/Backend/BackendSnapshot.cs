@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Etcd.Bolt;
 using Etcd.Encryption;
+using Etcd.Foundation;
 
 namespace Etcd.Store.Backend;
 
@@ -10,10 +11,13 @@ public sealed class BackendSnapshot : IDisposable
 {
     private readonly BoltSnapshot _copy;
     private readonly Action _closed;
+    private readonly DatabaseFormat _format;
+    private readonly string _path;
+    private readonly int _quarantines;
 
-    internal BackendSnapshot(BoltSnapshot copy, DataKey? key, Action closed)
+    internal BackendSnapshot(BoltSnapshot copy, DatabaseFormat format, string path, Action closed)
     {
-        Key = key;
+        (Key, _format, _path, _quarantines) = (format.Key, format, path, format.Quarantines);
         _closed = closed;
         _copy = copy;
         BoltReadTransaction transaction = copy.Transaction;
@@ -33,7 +37,12 @@ public sealed class BackendSnapshot : IDisposable
 
     /// <summary>Copies the next bytes.</summary>
     /// <returns>Bytes copied; 0 at the end.</returns>
-    public int Read(Span<byte> buffer) => _copy.Read(buffer);
+    /// <exception cref="CorruptException">The database is damaged.</exception>
+    public int Read(Span<byte> buffer)
+    {
+        int bytes = _copy.Read(buffer);
+        return _format.Quarantines == _quarantines ? bytes : throw new CorruptException(_path, -1, "damage was found during a snapshot");
+    }
 
     public void Dispose()
     {

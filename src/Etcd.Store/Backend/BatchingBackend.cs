@@ -212,7 +212,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
                 throw new IOException("a snapshot needs a commit, for which the disk has no room");
             long opened = _time.GetTimestamp();
             return new BackendSnapshot(
-                File.Database.BeginSnapshot(), Key, () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
+                File.Database.BeginSnapshot(), Format, File.Path, () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
         }
     }
 

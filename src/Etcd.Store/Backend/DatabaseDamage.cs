@@ -82,6 +82,7 @@ public sealed class DatabaseDamage(BatchingBackend backend)
             if (Backend.Quarantine.Of(records.Select(static record => record.Key).Concat(format.Quarantine?.Keys ?? [])) is not { } all)
                 return;
             format.Quarantine = all;
+            format.Quarantines++;
             using BoltWriteTransaction transaction = current.BeginWrite();
             all.Write(transaction);
             transaction.Commit();

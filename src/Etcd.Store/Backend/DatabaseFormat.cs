@@ -27,6 +27,9 @@ public sealed class DatabaseFormat
     /// <summary>Null unless the file has records that must not be served.</summary>
     internal Quarantine? Quarantine { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>How often records went into quarantine. Their damage then matches the checksums, also for earlier readers.</summary>
+    internal int Quarantines { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Told of a record that cannot be decrypted.</summary>
     internal Action<CorruptException>? Altered { get; set; }
 

@@ -1,4 +1,5 @@
 using Etcd.Bolt;
+using Etcd.Foundation;
 
 namespace Etcd.Store.Backend;
 
@@ -42,7 +43,7 @@ internal sealed class Quarantine
             return null;
         BoltBucket records = reading.Bucket(BucketNames.Of(Bucket.Key));
         return Of(stored[1..].ToArray().Chunk(ItemBytes).Select(static item => item[^1] == 0 ? item[..^1] : item)
-            .Where(key => records.AsWriteOnce().TryGet(key, out _)));
+            .Where(key => MayExist(records, key)));
     }
 
     public bool Contains(Revision revision) => _isTombstone.ContainsKey(revision);
@@ -54,5 +55,18 @@ internal sealed class Quarantine
         foreach ((int index, byte[] key) in Keys.Index())
             key.CopyTo(stored, 1 + (index * ItemBytes));
         transaction.Bucket(BucketNames.Of(Bucket.Meta)).Put(BucketNames.DamagedRecords, stored);
+    }
+
+    /// <summary>The list is committed before the new checksums, so after a crash in between its records do not match theirs.</summary>
+    private static bool MayExist(BoltBucket records, byte[] key)
+    {
+        try
+        {
+            return records.AsWriteOnce().TryGet(key, out _);
+        }
+        catch (CorruptException)
+        {
+            return true;
+        }
     }
 }

@@ -76,10 +76,8 @@ public sealed class RecordInPartsTests
     [Fact]
     public void DamagedRecord_CompactedWhileItWaits_FailsOnlyItsResponse()
     {
-        using var fixture = new StoreFixture(hasChecksums: true);
+        using StoreFixture fixture = WithCommittedValue();
         ByteString key = ByteString.CopyFromUtf8("k");
-        fixture.Put(new PutRequest { Key = key, Value = ByteString.CopyFrom(s_value) });
-        fixture.Backend.CommitNow();
         Assert.Null(fixture.Store.Range(new RangeRequest { Key = key }.ToByteArray(), out RangeReply? opened));
         using RangeReply reply = opened!;
         fixture.Compact(fixture.Put("k", "newer").Revision);
@@ -90,6 +88,51 @@ public sealed class RecordInPartsTests
         Assert.True(reply.CatchUp());
 
         Assert.Throws<CorruptException>(() => reply.WriteNext(_sent, 2 * ValueBytes));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Snapshot_InTheMiddleOfTheRecord_EndsAtItsDamage(bool quarantines)
+    {
+        using StoreFixture fixture = WithCommittedValue();
+        using BackendSnapshot snapshot = fixture.Backend.OpenSnapshot();
+        snapshot.Read(new byte[ValueBytes / 2]);
+
+        Damage(fixture, offset: 150_000);
+        Assert.True(!quarantines || new DatabaseDamage(fixture.Backend).Quarantine(static _ => true));
+
+        Assert.Throws<CorruptException>(() => snapshot.Read(new byte[ValueBytes]));
+    }
+
+    /// <summary>A listed record does not match its checksum after more damage, or after a stop before the checksums were saved.</summary>
+    [Fact]
+    public void Quarantine_OfARecordThatMismatches_CanBeReadAndRepeated()
+    {
+        using StoreFixture fixture = WithCommittedValue();
+        var damage = new DatabaseDamage(fixture.Backend);
+        int start = fixture.Disk.ReadAllBytes(BackendFixture.DatabasePath).AsSpan().IndexOf(s_value);
+        Damage(fixture, offset: 150_000);
+        Assert.True(damage.Quarantine(static _ => true));
+        using (IFile file = fixture.Disk.OpenFile(BackendFixture.DatabasePath, FileOpenMode.ReadWrite))
+            file.Write(start + 150_000, new byte[4]);
+
+        Quarantine? stored = fixture.Backend.BetweenCommits(static database =>
+        {
+            using Bolt.BoltReadTransaction reading = database.BeginRead();
+            return Quarantine.Read(reading);
+        });
+
+        Assert.Equal(2, stored?.LastMain);
+        Assert.True(damage.Quarantine(static _ => true));
+    }
+
+    private static StoreFixture WithCommittedValue()
+    {
+        var fixture = new StoreFixture(hasChecksums: true);
+        fixture.Put(new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(s_value) });
+        fixture.Backend.CommitNow();
+        return fixture;
     }
 
     /// <summary>Sends the start of the value, commits, damages one byte of it in the file, and sends the rest.</summary>

@@ -39,7 +39,10 @@ public sealed record MoveReport(
             $"{member.Facts.Title}: it uses auto-tls, and doctor cannot see whether ETCD_TRUSTED_CA_FILE or a config file names a CA. "
             + "If so, this server will reject clients without a certificate from that CA; run `etcd check` on its machine"));
         if (facts.IsAuthEnabled is null && go.Length > 0)
-            gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is. If so, log in with --user");
+        {
+            gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is. If so, log in with --user, "
+                + "or use the certificate of a user other than root");
+        }
         return new MoveReport([.. differences], gaps, [.. NotSeenOf(go)], [.. all.Where(IsOurs).Select(static one => one.Member.Title)]);
     }
 

@@ -1,5 +1,5 @@
 using Etcd.Client;
-using Etcd.Protocol.Errors;
+using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Reading;
 
@@ -8,24 +8,32 @@ public static class AuthSwitch
 {
     /// <param name="isAnonymous">The client has no password, token or certificate.</param>
     /// <returns>Null if the cluster does not say.</returns>
-    public static async Task<bool?> IsOnAsync(EtcdClient client, bool isAnonymous, CancellationToken cancellationToken)
+    public static async Task<bool?> IsOnAsync(
+        ClusterFacts cluster, EtcdClient client, bool isAnonymous, CancellationToken cancellationToken)
     {
         try
         {
-            try
-            {
+            if (KnowsAuthStatus(cluster))
                 return (await client.Auth.StatusAsync(cancellationToken)).Enabled;
-            }
-            catch (EtcdClientException old) when (old.Code == StatusCode.Unimplemented)
-            {
-                // Release 3.4 shows its users to root, or to everybody while authentication is off. It cannot be on without the user root.
-                bool hasRoot = (await client.Auth.UserListAsync(cancellationToken)).Users.Contains("root");
-                return hasRoot && !isAnonymous ? null : false;
-            }
+            // Every release shows its users to root, or to everybody while authentication is off. It cannot be on without the user root.
+            bool hasRoot = (await client.Auth.UserListAsync(cancellationToken)).Users.Contains("root");
+            return hasRoot && !isAnonymous ? null : false;
         }
         catch (EtcdClientException failure)
         {
             return MemberCall.IsDenial(failure) ? true : null;
         }
     }
+
+    /// <summary>Whether no member can be of 3.4. Go's 3.5 puts that request into the log, and 3.4 crashes at it, at every start.</summary>
+    private static bool KnowsAuthStatus(ClusterFacts cluster)
+    {
+        string[] agreed = [.. cluster.Answering.SelectMany(static member => member.Metrics.All("etcd_cluster_version"))
+            .Where(static sample => sample.Value > 0).Select(static sample => sample.Label("cluster_version"))];
+        // A cluster keeps its version after the move to this server.
+        return agreed.Any(IsAfter34) || (cluster.Refusal is null
+            && cluster.Members.All(member => member.IsOurs || (agreed.Length == 0 && IsAfter34(member.Version))));
+    }
+
+    private static bool IsAfter34(string version) => Version.TryParse(version.Split('-', '+')[0], out Version? parsed) && parsed.Minor > 4;
 }

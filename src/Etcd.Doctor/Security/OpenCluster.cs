@@ -15,7 +15,7 @@ public static class OpenCluster
     public static async Task<string?> DescribeAsync(
         ClusterFacts cluster, EtcdClient client, bool hasCertificate, bool isAnonymous, CancellationToken cancellationToken)
     {
-        if (cluster.Leader is null || await AuthSwitch.IsOnAsync(client, isAnonymous, cancellationToken) != false)
+        if (cluster.Leader is null || await AuthSwitch.IsOnAsync(cluster, client, isAnonymous, cancellationToken) != false)
             return null;
         MemberReply<SecurityFactsResponse>[] replies = await Task.WhenAll(cluster.Answering.Select(member => MemberCall.AskAsync(
             member, (one, token) => client.Maintenance.SecurityFactsAsync(one.Endpoint, token), "", cancellationToken)));

@@ -66,7 +66,8 @@ internal sealed class MemberClient : IDisposable
         throw new BootException(
             $"cannot ask the member at {string.Join("; ", failures)}",
             isDenied ? CredentialsFix
-            : "it must run. If it does, give its URL with --endpoint, and --cacert, --cert, --key or --user as for etcdctl");
+            : "it must run, and a login needs a quorum. Otherwise give its URL with --endpoint, and --cacert, --cert, --key or --user "
+                + "as for etcdctl");
     }
 
     /// <summary>What <c>etcdctl doctor --before-move</c> reports.</summary>
@@ -83,7 +84,7 @@ internal sealed class MemberClient : IDisposable
         var survey = new SecuritySurvey(reader, _options.Tls, s_limit)
         {
             AskMember = (member, token) => _client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
-            AskAuthSwitch = async token => await AuthSwitch.IsOnAsync(_client, isAnonymous: !hasTls && !logsIn, token)
+            AskAuthSwitch = async token => await AuthSwitch.IsOnAsync(facts, _client, isAnonymous: !hasTls && !logsIn, token)
                 ?? (logsIn ? true : null),
             ProbesListeners = false,
         };

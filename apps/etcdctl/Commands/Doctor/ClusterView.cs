@@ -70,14 +70,14 @@ internal sealed class ClusterView : IDisposable
 
     public async Task<SecurityFacts> AskSecurityAsync(bool probesListeners = true, IReadOnlyList<string>? httpEndpoints = null)
     {
+        ClusterFacts facts =
+            await _survey.AddHttpAsync(await FindMembersAsync(), httpEndpoints ?? [], Tls is not null, _invocation.Interrupted);
         var survey = new SecuritySurvey(Reader, Tls, Limit, ClientSettings.ProxyOf(_invocation.Terminal))
         {
             AskMember = (member, token) => Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
             ProbesListeners = probesListeners,
-            AskAuthSwitch = async token => Client.HasLoggedIn ? true : await AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
+            AskAuthSwitch = async token => Client.HasLoggedIn ? true : await AuthSwitch.IsOnAsync(facts, Client, IsAnonymous, token),
         };
-        ClusterFacts facts =
-            await _survey.AddHttpAsync(await FindMembersAsync(), httpEndpoints ?? [], Tls is not null, _invocation.Interrupted);
         return await survey.AskAsync(facts, _invocation.Interrupted);
     }
 

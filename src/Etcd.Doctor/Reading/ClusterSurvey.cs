@@ -149,20 +149,35 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         if (comparable.Length < 2)
             return facts.Answering.Count() < 2 ? facts : await ReadAllAgainAsync(facts, cancellationToken);
         long revision = comparable.Min(static member => member.Revision);
-        async Task<MemberFacts> HashAsync(MemberFacts member)
+        Dictionary<string, HashFacts> hashes = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
+        // Go's etcd rejects the revision of its last compaction, or responds with an older hash, but it always hashes its newest state.
+        if (!AreComparable(hashes) && comparable.All(member => member.Revision == revision)
+            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var newest && AreComparable(newest))
+            hashes = newest;
+        facts = facts with
         {
-            if (!comparable.Contains(member))
-                return member is { Answers: true, IsLearner: true } ? await ReadAgainAsync(member, cancellationToken) : member;
-            (HashKVResponse? hash, _) = await TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, revision, token), cancellationToken);
-            return await ReadAgainAsync(member with { Hash = hash is null ? null : new HashFacts(hash.Hash, hash.CompactRevision) }, cancellationToken);
-        }
-        MemberFacts[] members = await Task.WhenAll(facts.Members.Select(HashAsync));
-        long[] compactions = [.. members.Select(static member => member.Hash?.CompactRevision).OfType<long>()];
-        return facts with
-        {
-            Members = members,
-            LacksComparableHashes = compactions.Length < comparable.Length || compactions.Distinct().Count() > 1,
+            Members = [.. facts.Members.Select(member => member with { Hash = hashes.GetValueOrDefault(member.Endpoint) })],
+            LacksComparableHashes = !AreComparable(hashes),
         };
+        return await ReadAllAgainAsync(facts, cancellationToken);
+
+        bool AreComparable(Dictionary<string, HashFacts> found) =>
+            found.Count == comparable.Length && found.Values.DistinctBy(static hash => hash.CompactRevision).Count() == 1;
+    }
+
+    /// <returns>The hashes at that revision, by endpoint.</returns>
+    private async Task<Dictionary<string, HashFacts>> HashAsync(
+        MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
+    {
+        var responses = await Task.WhenAll(members.Select(member =>
+            TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, asksForNewest ? 0 : revision, token), cancellationToken)));
+        Dictionary<string, HashFacts> hashes = [];
+        foreach ((MemberFacts member, (HashKVResponse? hash, _)) in members.Zip(responses))
+        {
+            if (hash is not null && (!asksForNewest || hash.Header.Revision == revision))
+                hashes[member.Endpoint] = new HashFacts(hash.Hash, hash.CompactRevision);
+        }
+        return hashes;
     }
 
     private async Task<ClusterFacts> ReadAllAgainAsync(ClusterFacts facts, CancellationToken cancellationToken) => facts with

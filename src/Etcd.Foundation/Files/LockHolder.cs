@@ -14,7 +14,7 @@ internal static class LockHolder
     {
         if (!OperatingSystem.IsLinux())
             return null;
-        string wanted = Path.GetFullPath(path);
+        string wanted = RealFileSystem.Instance.ResolvePath(path);
         try
         {
             foreach (string line in File.ReadLines(Locks))

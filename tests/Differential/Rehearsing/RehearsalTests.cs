@@ -110,6 +110,17 @@ public sealed class RehearsalTests
         member.Rehearse(2, "no write was compared", snapshot);
     }
 
+    [Fact]
+    public void DataDirectory_BehindASymbolicLink_IsKnownAsTheMembers()
+    {
+        using var member = new RehearsedMember();
+        member.Run("put a 1");
+        Directory.Move(member.Server.DataDirectory, member.Folder.Combine("elsewhere"));
+        Directory.CreateSymbolicLink(member.Server.DataDirectory, member.Folder.Combine("elsewhere"));
+
+        member.Rehearse(0, Ok);
+    }
+
     /// <summary>A program in a container has no file on this machine either.</summary>
     [Fact]
     public void GoProgram_WithoutAFileOnThisMachine_RunsOnlyWithConsent()

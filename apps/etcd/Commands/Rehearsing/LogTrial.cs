@@ -31,7 +31,7 @@ internal sealed class LogTrial(RunningMember member, MemberClient client, Scratc
         await _snapshots.DownloadAsync(_theirs);
         if (snapshot.Length > 0 && !_snapshots.AreOfOneCluster(Ours, _theirs))
             throw new BootException($"{snapshot} is a snapshot of another cluster, or from before a restore", Snapshots.OtherSnapshotFix);
-        return Replay(snapshot.Length > 0 ? Snapshots.OtherSnapshotFix : "repeat this with --duration=5s");
+        return Replay(hasGivenSnapshot: snapshot.Length > 0);
     }
 
     /// <summary>Compares the keys of another database with the member's, up to a revision.</summary>
@@ -70,9 +70,10 @@ internal sealed class LogTrial(RunningMember member, MemberClient client, Scratc
         await Task.Delay(duration, scratch.Cancellation);
     }
 
-    /// <param name="fix">For a log that lacks entries.</param>
-    private ReplayComparison Replay(string fix)
+    private ReplayComparison Replay(bool hasGivenSnapshot)
     {
+        string fix = hasGivenSnapshot ? Snapshots.OtherSnapshotFix : "repeat this with --duration=5s";
+        string hint = hasGivenSnapshot ? Snapshots.RestoreHint : "";
         (ulong first, ulong last) = (IndexOf(Ours), IndexOf(_theirs));
         using RunningLog log = member.OpenLog(first) ?? throw new BootException(
             $"the member's log does not reach back to the earlier snapshot: it has purged entry {first + 1}", fix);
@@ -93,7 +94,7 @@ internal sealed class LogTrial(RunningMember member, MemberClient client, Scratc
         {
             throw new BootException(
                 $"this server cannot go on after entry {replay.Index}: {failure.Message}",
-                "do not move this member; rehearse on another one, and report it if that fails too", cause: failure);
+                $"{hint}do not move this member; rehearse on another one, and report it if that fails too", cause: failure);
         }
     }
 }

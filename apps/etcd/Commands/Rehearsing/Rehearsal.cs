@@ -89,12 +89,13 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         string kinds = string.Join(", ", replay.Entries.OrderByDescending(static one => one.Value).Select(one => $"{one.Value} {one.Key}"));
         if (replay.Entries.Count > 0)
             _report.Add("replay", Outcome.Note, $"{replay.Entries.Values.Sum()} entries: {kinds}");
+        string hint = run.Flags.IsChanged(RehearseCommand.Snapshot) ? Snapshots.RestoreHint : "";
         foreach (Difference difference in replay.Differences)
         {
             string cause = difference.FirstRevision > 0 && replay.Suspect is { } entry ? $", where this server has rejected {entry}" : "";
             _report.Add(
                 "replay", Outcome.Failed, $"the result differs from Go's database in {difference}{cause}",
-                "do not move yet; see docs/start/rehearse.md#if-the-result-differs");
+                $"{hint}do not move yet; see docs/start/rehearse.md#if-the-result-differs");
         }
         if (replay.Differences.Count == 0 && replay.NewestComparedPut > replay.FirstRevision)
         {

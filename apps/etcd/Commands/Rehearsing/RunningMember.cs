@@ -93,7 +93,7 @@ internal sealed class RunningMember
             : null;
         return doubt is null ? path : throw new BootException(
             $"the member's program {doubt}, so it is not started as {FileStatus.CurrentUser} without your consent",
-            $"if you trust it, add {Flag}={link}; or name your own copy of Go's etcd there");
+            $"if you trust it, put {Flag}={link} right after `rehearse`; or name your own copy of Go's etcd there");
     }
 
     private static ServerLaunch FindLaunch(CommandRun run)

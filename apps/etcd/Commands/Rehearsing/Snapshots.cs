@@ -18,6 +18,9 @@ internal sealed class Snapshots(MemberClient client, ProgressLine progress, Canc
 {
     public const string OtherSnapshotFix = "give a newer snapshot of this cluster, or leave --snapshot out";
 
+    /// <summary>A restore numbers the log anew, and may keep the ids of the cluster and its members.</summary>
+    public const string RestoreHint = "a snapshot from before a restore does not fit the log: then leave --snapshot out. Otherwise ";
+
     private static readonly IFileSystem s_files = RealFileSystem.Instance;
 
     /// <summary>A copy of the member's database file would be torn, because the member writes while it is read.</summary>

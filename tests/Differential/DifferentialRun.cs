@@ -62,7 +62,9 @@ internal sealed class DifferentialRun(GoProgram go, bool usesCertificates) : IDi
         if (theirs is not null && Responses.AreEqual(exchange.Ours, theirs))
             return Count(theirs.IsOk ? $"equal: {call.Method}" : "equal: rejected");
         if (exchange.Ours.IsOk && theirs is not { IsOk: true })
-            await CatchUpAsync(_clusters[(int)Side.Go], call);
+            await CatchUpAsync(_clusters[(int)Side.Go], Side.Ours, call);
+        if (exchange.IsUndecodable && theirs is { IsOk: true })
+            await CatchUpAsync(_clusters[(int)Side.Ours], Side.Go, call);
         if (theirs is null)
             return Count($"not sent to Go: {unsent}");
         if (ListedDifferences.Find(exchange, theirs) is { } listed)
@@ -71,11 +73,11 @@ internal sealed class DifferentialRun(GoProgram go, bool usesCertificates) : IDi
             $"{call.Method}: ours \"{exchange.Ours.Error}\", Go \"{theirs.Error}\"", $"ours {exchange.Ours}\nGo   {theirs}");
     }
 
-    /// <summary>Keeps the two clusters alike after a request that only our member has accepted.</summary>
-    private static async Task CatchUpAsync(MixedCluster cluster, Call call)
+    /// <summary>Keeps the two clusters alike after a request that only one program has accepted.</summary>
+    private static async Task CatchUpAsync(MixedCluster cluster, Side accepting, Call call)
     {
         await cluster.SettleAsync();
-        await cluster.SendAsync(Side.Ours, call);
+        await cluster.SendAsync(accepting, call);
         await cluster.SettleAsync();
     }
 

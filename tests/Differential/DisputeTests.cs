@@ -87,6 +87,33 @@ public sealed class DisputeTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public async Task OddUnknownField_ThroughGosMember_IsIgnoredEverywhere(string program)
+    {
+        using var cluster = new MixedCluster(GoProgram.Find(program), usesCertificates: false);
+        await cluster.StartAsync();
+        Call[] calls =
+        [
+            Parse("Put", """{"key":"YQ=="}"""), Parse("Txn", NestedPut), Parse("DeleteRange", """{"key":"YQ=="}"""),
+            Parse("LeaseGrant", """{"ID":1,"TTL":900}"""), Parse("LeaseRevoke", """{"ID":1}"""), Parse("Compact", """{"revision":2}"""),
+            Parse("RoleAdd", """{"name":"app"}"""), Parse("RoleDelete", """{"role":"app"}"""),
+            s_noSpace, Parse("Alarm", """{"action":"DEACTIVATE","alarm":"NOSPACE"}"""),
+        ];
+        int accepted = 0;
+
+        foreach (byte[] field in Mutator.OddUnknownFields.Select(Convert.FromHexString))
+        {
+            foreach (Call call in calls.Select(call => call with { Bytes = ByteString.CopyFrom([.. call.Bytes, .. field]) }))
+            {
+                accepted += (await cluster.SendAsync(Side.Go, call)).IsOk ? 1 : 0;
+                Assert.Empty(await cluster.CompareAsync());
+            }
+        }
+
+        Assert.True(accepted >= calls.Length);
+    }
+
     /// <summary>Each request names the missing key a. Go's etcd before 3.7 would apply it to the key b.</summary>
     [Theory]
     [MemberData(nameof(Programs))]

@@ -12,6 +12,12 @@ internal sealed record Exchange(Call Call, Response Ours, Version Release, Obser
 
     public bool IsDenied => Ours.Is(EtcdError.PermissionDenied, EtcdError.UserEmpty, EtcdError.UserNotFound) && IsRestricted;
 
+    public bool IsUndecodable => Ours.Code == StatusCode.Internal && !Call.IsCanonical;
+
+    /// <summary>Our member has not judged an undecodable request, so only its kind and the state can rule out a dispute.</summary>
+    public bool IsSafeIfDecoded =>
+        !IsRestricted && State.Alarms.Count == 0 && Call.Method is "Put" or "Range" or "LeaseRevoke" or "DeleteRange";
+
     public bool IsRestricted => State.IsAuthOn && Call.User != Call.Root;
 
     public bool IsNested => Has<RequestOp>(static operation => operation.RequestTxn is not null);

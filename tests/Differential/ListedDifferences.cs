@@ -41,16 +41,17 @@ internal static class ListedDifferences
         ("the other lease calls", static e => e.IsDenied && Dispute.NestedRights.Concerns(e.Release)
             && (e.Call.Method is "Compact" or "Alarm" or "MemberList" || e.Call.Descriptor.Service.Name == "Lease")
             && (e.Call.Method != "LeaseRevoke" || e.Ours.Is(EtcdError.UserEmpty))),
+        ("rejected as malformed", static e => e.IsUndecodable && !e.IsSafeIfDecoded),
         ("a new password above 72 bytes", static e => e.Ours.Is(EtcdError.PasswordTooLong)),
-        ("holds two requests", static e => e.Ours.Code == StatusCode.Internal && e is { Request: TxnRequest, Call.IsCanonical: false }),
-        ("a field of the wrong type", static e => e.Ours.Code == StatusCode.Internal && !e.Call.IsCanonical && !e.IsBefore(7)),
     ];
 
     /// <summary>Both members have done the same, and their responses differ.</summary>
     private static readonly (string Row, Func<Exchange, Response, bool> Covers)[] s_responses =
     [
-        ("a message that cannot be decoded", static (e, go) => !e.Call.IsCanonical && !go.IsOk
-            && (go.Code == StatusCode.Internal || e.Ours.Code == StatusCode.Internal)),
+        ("a message that cannot be decoded", static (e, go) => !e.Call.IsCanonical && go.Code == StatusCode.Internal),
+        ("rejected as malformed", static (e, _) => e.IsUndecodable),
+        ("a user who was just deleted", static (e, go) =>
+            e.IsBefore(6) && e.Ours.Is(EtcdError.UserNotFound) && go.Is(EtcdError.PermissionDenied)),
         ("a maintenance call", static (e, go) => e.IsDenied && e.IsBefore(6) && go.Error.StartsWith("auth: ", StringComparison.Ordinal)),
         ("`HashKV` at the compacted revision", static (e, _) =>
             e.Request is HashKVRequest hash && (hash.Revision == 0 ? e.State.Known.Revision : hash.Revision) <= e.State.Known.Compacted),
@@ -81,9 +82,9 @@ internal static class ListedDifferences
             if (range.More)
                 range.Kvs.Clear();
         }),
-        ("permissions with the same key", static (_, part) =>
+        ("permissions with the same key", static (e, part) =>
         {
-            if (part is not AuthRoleGetResponse { Perm: { Count: > 12 } permissions })
+            if (part is not AuthRoleGetResponse { Perm: var permissions } || !e.State.MayBeUnsorted(((AuthRoleGetRequest)e.Request!).Role))
                 return;
             var all = new Permission { Key = SmallBuckets.RightsOf(permissions) };
             permissions.Clear();

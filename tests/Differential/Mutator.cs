@@ -9,6 +9,9 @@ namespace Differential;
 /// <summary>Spoils a request of any kind: one field gets an odd value, or the encoding is one that no client library writes.</summary>
 internal sealed class Mutator(SimRandom chance)
 {
+    /// <summary>Field 127 as a group, a group with the wrong end and a field 0, a number of 70 bits, and with a tag of 36 bits.</summary>
+    public static string[] OddUnknownFields { get; } = ["fb070801fc07", "fb07000124", "f807ffffffffffffffffff7f", "f8878080800100"];
+
     public ByteString Spoil(IMessage request)
     {
         if (chance.Chance(4000))
@@ -58,13 +61,14 @@ internal sealed class Mutator(SimRandom chance)
         }
         int at = chance.Below(Math.Min(bytes.Length, 60) + 1);
         ulong field = (ulong)chance.Pick([127, .. type.Fields.InFieldNumberOrder().Select(static each => each.FieldNumber)]) << 3;
-        return ByteString.CopyFrom(chance.Below(7) switch
+        return ByteString.CopyFrom(chance.Below(8) switch
         {
             0 => bytes[..at],
             1 => [.. bytes, .. bytes],
             2 => [.. bytes, .. Varint(field), .. Varint(chance.OneOf(1UL, 256UL, 1UL << 32, (1UL << 32) + 1, ulong.MaxValue))],
             3 => [.. bytes, .. Varint(field | (ulong)WireType.LengthDelimited), 0],
             4 => [.. Varint(field + (ulong)chance.Below(8)), 0, .. bytes],
+            5 => [.. bytes, .. Convert.FromHexString(chance.Pick(OddUnknownFields))],
             _ => [.. bytes[..at], (byte)chance.Below(256), .. bytes.Skip(at + 1)],
         });
     }

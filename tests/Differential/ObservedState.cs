@@ -12,6 +12,8 @@ internal sealed class ObservedState
     private readonly SortedDictionary<ByteString, KeyValue> _keys =
         new(Comparer<ByteString>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span)));
 
+    private readonly Dictionary<string, int> _grantsByRole = [];
+
     public KnownState Known { get; private set; } = new(1, 0, []);
 
     public List<AlarmMember> Alarms { get; } = [];
@@ -23,6 +25,9 @@ internal sealed class ObservedState
 
     /// <summary>Two kinds of alarms have overlapped since there was none.</summary>
     public bool HadTwoAlarms { get; private set; }
+
+    /// <summary>Go's sort is stable for up to twelve permissions, and a role keeps its order when it shrinks.</summary>
+    public bool MayBeUnsorted(string role) => _grantsByRole.GetValueOrDefault(role) > 12;
 
     public void Observe(Call call, Response response)
     {
@@ -41,6 +46,12 @@ internal sealed class ObservedState
                 break;
             case TxnRequest txn when Mutator.PartsOf(txn).Any(static part => part is DeleteRangeRequest { RangeEnd.Span: [0] }):
                 UnsafeCompactions.Add(Known.Revision);
+                break;
+            case AuthRoleGrantPermissionRequest grant:
+                _grantsByRole[grant.Name] = _grantsByRole.GetValueOrDefault(grant.Name) + 1;
+                break;
+            case AuthRoleDeleteRequest deletion:
+                _grantsByRole.Remove(deletion.Role);
                 break;
             case AuthEnableRequest or AuthDisableRequest:
                 IsAuthOn = call.Request is AuthEnableRequest;

@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
 using Google.Protobuf;
 
@@ -15,7 +16,7 @@ internal sealed class ChangesInLog(Logger log)
     {
         if ((effects & (ApplyEffects.AuthChanged | ApplyEffects.AlarmsChanged)) == ApplyEffects.None)
             return;
-        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(entry.Span);
+        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(UnknownFields.Remove(entry, InternalRaftRequest.Descriptor).Span);
         if (request.Alarm is { } alarm)
             Tell(alarm);
         else

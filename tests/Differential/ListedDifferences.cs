@@ -45,7 +45,7 @@ internal static class ListedDifferences
         ("a new password above 72 bytes", static e => e.Ours.Is(EtcdError.PasswordTooLong)),
     ];
 
-    /// <summary>Both members have done the same, and their responses differ.</summary>
+    /// <summary>The responses differ, and the members of each cluster still agree.</summary>
     private static readonly (string Row, Func<Exchange, Response, bool> Covers)[] s_responses =
     [
         ("a message that cannot be decoded", static (e, go) => !e.Call.IsCanonical && go.Code == StatusCode.Internal),

@@ -18,7 +18,8 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
     {
         progress.Show(static () => "checking the member and its settings");
         using MemberClient client = await MemberClient.ConnectAsync(member, run, interrupted);
-        string goProgram = run.Flags.Text(RehearseCommand.GoProgram) is { Length: > 0 } given ? Existing(given) : member.FindProgram();
+        using MemberProgram? running = run.Flags.IsChanged(RehearseCommand.GoProgram) ? null : new MemberProgram(member);
+        string goProgram = running?.Path ?? Existing(run.Flags.Text(RehearseCommand.GoProgram));
         _report.Add("member", Outcome.Note, $"{member.Options.Name} runs Go's etcd {client.Status.Version}");
         AddSettings(await member.CheckAsync(interrupted));
         AddDoctor(await client.AskDoctorAsync(member.Options, interrupted));
@@ -141,7 +142,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         progress.Show(static () => "starting Go's etcd on the copy");
         (Served? go, string failure) = await trial.RunAsync(program);
         if (go is null)
-            _report.Add(Step, Outcome.Failed, $"{program} does not start on what this server wrote: {failure}", Fix);
+            _report.Add(Step, Outcome.Failed, $"Go's program does not start on what this server wrote: {failure}", Fix);
         else if (go.Facts.IsOurs)
             _report.Add(Step, Outcome.Incomplete, $"{program} is this server", Fix);
         else if (go.Facts.Revision < ours.Facts.Revision)

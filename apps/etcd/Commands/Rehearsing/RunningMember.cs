@@ -10,7 +10,7 @@ using Etcd.Wal;
 
 namespace Etcd.App.Commands.Rehearsing;
 
-/// <summary>The member that runs on this machine: its settings, its files and its program. Nothing here changes them.</summary>
+/// <summary>The member that runs on this machine: its settings, its files and its process. Nothing here changes them.</summary>
 internal sealed class RunningMember
 {
     private const string NameSettings =
@@ -53,6 +53,9 @@ internal sealed class RunningMember
 
     public string LogDirectory => PathOf(Options.Member.LogDirectory);
 
+    /// <summary>Of the process that has the database open; null if this user cannot see it.</summary>
+    public int? ProcessId => RealFileSystem.Instance.FindLockHolder(PathOf(Options.Member.DatabasePath));
+
     /// <summary>As the member resolves it.</summary>
     public string PathOf(string path) => _launch.PathOf(path);
 
@@ -78,22 +81,6 @@ internal sealed class RunningMember
                     + (failure is Win32Exception { NativeErrorCode: var code } ? new Win32Exception(code) : failure).Message,
                 "copy this program to a folder that all users may read, such as /opt, and run it there as root");
         }
-    }
-
-    /// <summary>The program that has the database open.</summary>
-    /// <exception cref="BootException">It is unknown, or another user or a container could have replaced it.</exception>
-    public string FindProgram()
-    {
-        const string Flag = $"--{RehearseCommand.GoProgram}";
-        string link = $"/proc/{RealFileSystem.Instance.FindLockHolder(PathOf(Options.Member.DatabasePath))}/exe";
-        if (FileOwner.Of(link) is null || new FileInfo(link).LinkTarget is not { } path)
-            throw new BootException("cannot see which program the member runs", $"name the server of Go's etcd with {Flag}");
-        string? doubt = FileStatus.IdentityOf(path) != FileStatus.IdentityOf(link) ? "is in a container, or its file was replaced"
-            : FileOwner.Of(path) is { UserId: not 0, IsCurrentUser: false } owner ? $"belongs to {owner.Name}"
-            : null;
-        return doubt is null ? path : throw new BootException(
-            $"the member's program {doubt}, so it is not started as {FileStatus.CurrentUser} without your consent",
-            $"if you trust it, put {Flag}={link} right after `rehearse`; or name your own copy of Go's etcd there");
     }
 
     private static ServerLaunch FindLaunch(CommandRun run)

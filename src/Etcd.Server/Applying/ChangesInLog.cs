@@ -16,7 +16,8 @@ internal sealed class ChangesInLog(Logger log)
     {
         if ((effects & (ApplyEffects.AuthChanged | ApplyEffects.AlarmsChanged)) == ApplyEffects.None)
             return;
-        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(UnknownFields.Remove(entry, InternalRaftRequest.Descriptor).Span);
+        ReadOnlyMemory<byte> known = UnknownFields.Remove(entry, InternalRaftRequest.Descriptor);
+        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(known.Span);
         if (request.Alarm is { } alarm)
             Tell(alarm);
         else

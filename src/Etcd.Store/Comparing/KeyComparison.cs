@@ -2,7 +2,6 @@ using Etcd.Bolt;
 using Etcd.Protocol.Wire;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
-using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
 namespace Etcd.Store.Comparing;

@@ -8,9 +8,8 @@ internal sealed class OrphanGuard(Process child) : IDisposable
 {
     private const string Shell = "/bin/sh";
 
-    private readonly Process? _shell = File.Exists(Shell)
-        ? Process.Start(new ProcessStartInfo(Shell, ["-c", $"read -r _; kill -KILL {child.Id}"]) { RedirectStandardInput = true })
-        : null;
+    private readonly Process? _shell = !File.Exists(Shell) ? null : Process.Start(
+        new ProcessStartInfo(Shell, ["-c", $"read -r _; kill -KILL {child.Id}"]) { RedirectStandardInput = true, UseShellExecute = false });
 
     public void Dispose()
     {

@@ -121,12 +121,17 @@ internal readonly struct StoreReader(MvccStore store)
     /// <param name="revision">Up to here.</param>
     public static KeyValueHash Hash(in ReadView view, long revision, CancellationToken cancellationToken = default)
     {
-        var hasher = new KeyValueHasher(view.CompactedRevision, revision, KeepRule.KeepsAny(view.Index, revision, forHash: true));
+        bool keepsAny = KeepRule.KeepsAny(view.Index, revision, forHash: true);
+        var hasher = new KeyValueHasher(view.CompactedRevision, revision, keepsAny);
         Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
         RecordCursor cursor = view.Records.Scan(default);
         while (cursor.MoveNext() && cursor.Revision.Main <= revision)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            // Without a live key, all records count, so those that a running compaction has yet to remove would change the hash.
+            if (!keepsAny && cursor.Revision.Main <= view.CompactedRevision
+                && !KeepRule.Keeps(view.Index, KeyValueFields.Parse(cursor.Value).Key, cursor.Revision, view.CompactedRevision, out _))
+                continue;
             bool kept = hasher.NeedsKeep(cursor.Revision)
                 && KeepRule.KeepsForHash(view.Index, KeyValueFields.Parse(cursor.Value).Key, cursor.Revision, revision);
             hasher.Add(cursor.Revision, cursor.IsTombstone, kept, RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone), cursor.Value);

@@ -61,11 +61,10 @@ internal sealed class NaiveStore
         return null;
     }
 
-    public void Compact(long revision) => Compacted = revision;
-
-    /// <summary>What is left in the database when the compaction is finished.</summary>
-    public void FinishCompaction()
+    /// <summary>It finishes at once, because no response may depend on how far a compaction is.</summary>
+    public void Compact(long revision)
     {
+        Compacted = revision;
         HashSet<Revision> keep = [.. Newest(Compacted).Where(record => !record.Tombstone || record.Revision.Main == Compacted).Select(record => record.Revision)];
         _kept = [.. _kept.Where(record => record.Revision.Main > Compacted || keep.Contains(record.Revision))];
     }

@@ -37,7 +37,6 @@ public class StoreProperties
             }
         }
         fixture.FinishCompactions();
-        twin.FinishCompaction();
         Assert.Equal(twin.Kept.Select(revision => revision.ToString()), Records(fixture));
     }
 
@@ -68,7 +67,6 @@ public class StoreProperties
                 break;
             case 16:
                 fixture.FinishCompactions();
-                twin.FinishCompaction();
                 break;
             case 17:
                 fixture.Backend.CommitIfPending();
@@ -126,8 +124,6 @@ public class StoreProperties
     {
         Assert.Equal((twin.Current, twin.Compacted), (fixture.Store.CurrentRevision, fixture.Store.CompactedRevision));
         Index.IndexAudit.Check(fixture.Store.Index.View);
-        if (!fixture.Store.HasCompactionWork)
-            twin.FinishCompaction();
         for (int i = 0; i < 4; i++)
         {
             long revision = i == 0 ? 0 : random.NextInt64(Math.Max(1, twin.Compacted), twin.Current + 1);
@@ -147,9 +143,7 @@ public class StoreProperties
             Assert.Equal((expected.Count, limit > 0 && expected.Count > limit), (actual.Count, actual.More));
         }
         long hashed = random.NextInt64(Math.Max(1, twin.Compacted), twin.Current + 1);
-        // Without any key to keep, etcd hashes what a compaction has not removed yet, so the hash depends on how far it is.
-        bool isDefined = twin.At(hashed).Count > 0 || !fixture.Store.HasCompactionWork;
-        if (isDefined && fixture.Store.CompactionHashes.All(hash => hash.Revision != hashed))
+        if (fixture.Store.CompactionHashes.All(hash => hash.Revision != hashed))
         {
             Assert.Null(fixture.Store.HashKv(hashed, out KeyValueHash hash));
             Assert.Equal((twin.Hash(hashed), twin.Compacted), (hash.Hash, hash.CompactRevision));

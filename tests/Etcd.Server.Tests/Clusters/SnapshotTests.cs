@@ -70,6 +70,9 @@ public sealed class SnapshotTests
         for (int i = 0; i < 60; i++)
         {
             await cluster["a"].PutSoonAsync($"k{i}", new string('v', 10_000));
+            // A follower that lags gets up to 1 MB in one message, which is more than this whole budget.
+            ulong index = cluster["a"].AppliedIndex;
+            await Wait.UntilAsync(() => cluster.Running.Values.All(member => member.AppliedIndex >= index), "a member lacks the put");
             most = Math.Max(most, cluster.Running.Values.Max(static member => member.LogBytes));
         }
         Assert.InRange(most, Budget / 4, Budget);

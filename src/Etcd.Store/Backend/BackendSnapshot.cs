@@ -13,11 +13,11 @@ public sealed class BackendSnapshot : IDisposable
     private readonly Action _closed;
     private readonly DatabaseFormat _format;
     private readonly string _path;
-    private readonly int _quarantines;
+    private readonly Quarantine? _quarantinedAtStart;
 
     internal BackendSnapshot(BoltSnapshot copy, DatabaseFormat format, string path, Action closed)
     {
-        (Key, _format, _path, _quarantines) = (format.Key, format, path, format.Quarantines);
+        (Key, _format, _path, _quarantinedAtStart) = (format.Key, format, path, format.EverQuarantined);
         _closed = closed;
         _copy = copy;
         BoltReadTransaction transaction = copy.Transaction;
@@ -41,7 +41,9 @@ public sealed class BackendSnapshot : IDisposable
     public int Read(Span<byte> buffer)
     {
         int bytes = _copy.Read(buffer);
-        return _format.Quarantines == _quarantines ? bytes : throw new CorruptException(_path, -1, "damage was found during a snapshot");
+        return _format.EverQuarantined == _quarantinedAtStart
+            ? bytes
+            : throw new CorruptException(_path, -1, "damage was found during a snapshot");
     }
 
     public void Dispose()

@@ -35,14 +35,14 @@ internal sealed class BackendView
     /// <summary>Trades this pinned view for one that <see cref="IsLenient"/>, for a reader that cannot stop half-way.</summary>
     public BackendView ToLenient()
     {
-        if (_pages.Format.Quarantine is null)
+        if (_pages.Format.EverQuarantined is null)
             return this;
         var own = new BackendView(_pages, Batches) { IsLenient = true };
         Unpin();
         return own;
     }
 
-    public bool IsQuarantined(Revision revision) => _pages.Format.Quarantine?.Contains(revision) == true;
+    public bool IsQuarantined(Revision revision) => _pages.Format.EverQuarantined?.Contains(revision) == true;
 
     /// <summary>Called for each record of the pages, after it was found: its block stops counting as damaged only when it is
     /// listed.</summary>

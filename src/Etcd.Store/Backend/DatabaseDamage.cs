@@ -81,8 +81,8 @@ public sealed class DatabaseDamage(BatchingBackend backend)
             }
             if (Backend.Quarantine.Of(records.Select(static record => record.Key).Concat(format.Quarantine?.Keys ?? [])) is not { } all)
                 return;
+            format.EverQuarantined = Backend.Quarantine.Of(all.Keys.Concat(format.EverQuarantined?.Keys ?? []));
             format.Quarantine = all;
-            format.Quarantines++;
             using BoltWriteTransaction transaction = current.BeginWrite();
             all.Write(transaction);
             transaction.Commit();

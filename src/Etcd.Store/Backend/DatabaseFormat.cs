@@ -27,8 +27,9 @@ public sealed class DatabaseFormat
     /// <summary>Null unless the file has records that must not be served.</summary>
     internal Quarantine? Quarantine { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>How often records went into quarantine. Their damage then matches the checksums, also for earlier readers.</summary>
-    internal int Quarantines { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    /// <summary>Every record that has been in <see cref="Quarantine"/> since the file was opened. Readers check this list, because they may
+    /// hold pages from before the compaction that removed such a record, and its damage matches the checksums.</summary>
+    internal Quarantine? EverQuarantined { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Told of a record that cannot be decrypted.</summary>
     internal Action<CorruptException>? Altered { get; set; }

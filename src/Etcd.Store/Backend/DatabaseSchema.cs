@@ -38,7 +38,7 @@ internal static class DatabaseSchema
             {
                 format = DatabaseFormat.Read(reading, options.Keys, path);
                 format.Altered = options.Damaged;
-                format.Quarantine = options.ChecksumPath is null ? null : Quarantine.Read(reading);
+                format.Quarantine = format.EverQuarantined = options.ChecksumPath is null ? null : Quarantine.Read(reading);
             }
             return (database, new CommittedPages(database.BeginRead(), format));
         }

@@ -204,7 +204,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
             return (ReadOnlySpan<byte>)_kept![place.Index];
         if (!_waitsForClient)
             return _view.RecordAt(place, ref buffer);
-        if (_view.Pages.Format.Quarantine is not null)
+        if (_view.Pages.Format.EverQuarantined is not null)
             _view.Admit(RevisionAt(place));
         return place.Batch == IsUncommitted
             ? _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place))

@@ -72,6 +72,27 @@ public sealed class RecordInPartsTests
         Assert.Equal(EtcdError.RecordDamaged, Assert.IsType<EtcdException>(failure).Error);
     }
 
+    /// <summary>The response still reads the pages from before the compaction.</summary>
+    [Theory]
+    [InlineData(Reader.RangeBeforeTheCommit)]
+    [InlineData(Reader.RangeAfterTheCommit)]
+    public void Part_OfARecordThatHasLeftTheQuarantine_IsNotSent(Reader reader)
+    {
+        static void QuarantineAndCompact(StoreFixture fixture)
+        {
+            var damage = new DatabaseDamage(fixture.Backend);
+            Assert.True(damage.Quarantine(static _ => true));
+            fixture.Compact(fixture.Put("k", "newer").Revision);
+            fixture.FinishCompactions();
+            fixture.Backend.CommitNow();
+            Assert.Empty(damage.ListQuarantined());
+        }
+
+        Exception? failure = Xunit.Record.Exception(() => Send(reader, damagedAt: 150_000, afterDamage: QuarantineAndCompact));
+
+        Assert.Equal(EtcdError.RecordDamaged, Assert.IsType<EtcdException>(failure).Error);
+    }
+
     /// <summary>A timer calls <see cref="StoredReply.CatchUp"/>, so an exception there would end the process.</summary>
     [Fact]
     public void DamagedRecord_CompactedWhileItWaits_FailsOnlyItsResponse()

@@ -16,6 +16,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private const int MostLeases = 100;
     private static readonly TimeSpan s_secondLook = TimeSpan.FromSeconds(1), s_diskWatch = TimeSpan.FromSeconds(3);
 
+    private string TimeoutText => $"{MemberReader.TimedOut} {limit.TotalSeconds:0} s";
+
     /// <summary>Finds the members that the cluster lists, and the given endpoints that are none of its client URLs.</summary>
     /// <param name="endpoints">As users write them.</param>
     /// <param name="hasTls">What endpoints without a scheme mean.</param>
@@ -149,10 +151,11 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         if (comparable.Length < 2)
             return facts.Answering.Count() < 2 ? facts : await ReadAllAgainAsync(facts, cancellationToken);
         long revision = comparable.Min(static member => member.Revision);
-        Dictionary<string, HashFacts> hashes = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
+        var (hashes, timedOut) = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
         // Go's etcd rejects the revision of its last compaction, or responds with an older hash, but it always hashes its newest state.
-        if (!AreComparable(hashes) && comparable.All(member => member.Revision == revision)
-            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var newest && AreComparable(newest))
+        // A member that has timed out is still reading its database, and a second call would double that load.
+        if (!AreComparable(hashes) && !timedOut && comparable.All(member => member.Revision == revision)
+            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var (newest, _) && AreComparable(newest))
             hashes = newest;
         facts = facts with
         {
@@ -165,8 +168,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             found.Count == comparable.Length && found.Values.DistinctBy(static hash => hash.CompactRevision).Count() == 1;
     }
 
-    /// <returns>The hashes at that revision, by endpoint.</returns>
-    private async Task<Dictionary<string, HashFacts>> HashAsync(
+    /// <returns>The hashes at that revision, by endpoint, and whether a member has not responded in time.</returns>
+    private async Task<(Dictionary<string, HashFacts> Hashes, bool TimedOut)> HashAsync(
         MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
     {
         var responses = await Task.WhenAll(members.Select(member =>
@@ -177,7 +180,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             if (hash is not null && (!asksForNewest || hash.Header.Revision == revision))
                 hashes[member.Endpoint] = new HashFacts(hash.Hash, hash.CompactRevision);
         }
-        return hashes;
+        return (hashes, responses.Any(response => response.Refusal == TimeoutText));
     }
 
     private async Task<ClusterFacts> ReadAllAgainAsync(ClusterFacts facts, CancellationToken cancellationToken) => facts with
@@ -218,7 +221,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return facts with { Problem = facts.Problem ?? $"{MemberReader.TimedOut} {limit.TotalSeconds:0} s" };
+            return facts with { Problem = facts.Problem ?? TimeoutText };
         }
     }
 
@@ -269,7 +272,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, $"no answer within {limit.TotalSeconds:0} s");
+            return (null, TimeoutText);
         }
     }
 

@@ -9,7 +9,7 @@ internal static class VersionCheck
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
     {
         _ = cures;
-        MemberFacts[] known = [.. facts.Answering.Where(static member => System.Version.TryParse(member.Version.Split('-')[0], out _))];
+        MemberFacts[] known = [.. facts.Answering.Where(static member => NumberOf(member) is not null)];
         // A member whose data differs may not start again, so no upgrade is advised then.
         if (known.Length == 0 || DataCheck.Differ(facts))
             yield break;
@@ -26,5 +26,5 @@ internal static class VersionCheck
         }
     }
 
-    private static Version NumberOf(MemberFacts member) => Version.Parse(member.Version.Split('-')[0]);
+    private static Version? NumberOf(MemberFacts member) => ReportedVersion.Parse(member.Version);
 }

@@ -52,6 +52,5 @@ internal sealed class GoMember(InspectedMember seen)
         ? $"put \"{flag}: {value}\" into the config file"
         : $"set ETCD_{flag.ToUpperInvariant().Replace('-', '_')}={value}";
 
-    private static Version Parse(string text) =>
-        Version.TryParse(text.TrimStart('g', 'o').Split('-', '+', ' ')[0], out Version? version) ? version : new Version(0, 0);
+    private static Version Parse(string text) => ReportedVersion.Parse(text) ?? new Version(0, 0);
 }

@@ -35,5 +35,5 @@ public static class AuthSwitch
             && cluster.Members.All(member => member.IsOurs || (agreed.Length == 0 && IsAfter34(member.Version))));
     }
 
-    private static bool IsAfter34(string version) => Version.TryParse(version.Split('-', '+')[0], out Version? parsed) && parsed.Minor > 4;
+    private static bool IsAfter34(string version) => ReportedVersion.Parse(version) is { Minor: > 4 };
 }

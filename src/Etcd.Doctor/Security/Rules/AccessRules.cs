@@ -88,5 +88,5 @@ internal static class AccessRules
             member => IsBefore35(member.Member.Version) ? Failed($"it runs {member.Member.Version}, {Exposed}", upgrade) : null);
     }
 
-    private static bool IsBefore35(string version) => Version.TryParse(version, out Version? parsed) && parsed < new Version(3, 5);
+    private static bool IsBefore35(string version) => ReportedVersion.Parse(version) is { Minor: < 5 };
 }

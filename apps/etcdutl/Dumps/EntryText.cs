@@ -26,7 +26,9 @@ internal sealed class EntryText
             RaftRequestFields fields = RaftRequestFields.Parse(entry.Data.Span);
             _variant = fields.Variant;
             Kind = fields.Form == RaftRequestForm.V3 ? "InternalRaftRequest" : "Request";
-            ReadOnlyMemory<byte> body = Kind == "Request" ? entry.Data[fields.Body] : entry.Data;
+            ReadOnlyMemory<byte> body = Kind == "Request"
+                ? entry.Data[fields.Body]
+                : UnknownFields.Remove(entry.Data, InternalRaftRequest.Descriptor);
             (Text, Json) = Kind == "Request"
                 ? (Tell(Request.Parser.ParseFrom(body.Span)), MessageText.Json(Request.Descriptor, body))
                 : (MessageText.Format(InternalRaftRequest.Descriptor, body), MessageText.Json(InternalRaftRequest.Descriptor, body));

@@ -6,6 +6,7 @@ using Etcd.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Leases;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Google.Protobuf.Reflection;
 
@@ -38,7 +39,7 @@ internal static class RecordText
                 Role role = Role.Parser.ParseFrom(value);
                 return $"role={GoString.Quote(role.Name.Span)}, keyPermission=[{string.Join(' ', role.KeyPermission.Select(static permission => Tell(Permission.Descriptor, permission)))}]";
             case "authUsers":
-                User user = User.Parser.ParseFrom(value);
+                User user = UnknownFields.Parse(User.Parser, value);
                 return $"user={GoString.Quote(user.Name.Span)}, roles=[{string.Join(' ', user.Roles.Select(GoString.Quote))}], option={(user.Options is null ? "<nil>" : Tell(UserAddOptions.Descriptor, user.Options))}";
             case "meta" when (key.SequenceEqual(BucketNames.ConsistentIndex) || key.SequenceEqual(BucketNames.Term)) && Number(value) is { } position:
                 return $"key={GoString.Quote(key)}, value={position}";
@@ -65,11 +66,14 @@ internal static class RecordText
             text.Append($"\"key\":{MessageText.Base64(key)}");
         }
         MessageDescriptor? message = bucket switch { "key" => KeyValue.Descriptor, "lease" => Lease.Descriptor, "authRoles" => Role.Descriptor, "authUsers" => User.Descriptor, _ => null };
+        if (message is not null)
+            value = UnknownFields.Remove(value.ToArray(), message).Span;
         text.Append(message is null ? $",\"value\":{MessageText.Base64(value)}" : $",\"{(bucket == "key" ? "kv" : bucket == "lease" ? "lease" : bucket == "authRoles" ? "role" : "user")}\":{MessageText.Json(message, value.ToArray())}");
         return text.Append('}').ToString();
     }
 
-    private static string Tell(MessageDescriptor type, Google.Protobuf.IMessage message) => MessageText.Format(type, Google.Protobuf.MessageExtensions.ToByteArray(message));
+    private static string Tell(MessageDescriptor type, Google.Protobuf.IMessage message) =>
+        MessageText.Format(type, UnknownFields.Remove(Google.Protobuf.MessageExtensions.ToByteArray(message), type));
 
     private static ulong? Number(ReadOnlySpan<byte> value) => value.Length == sizeof(ulong) ? BinaryPrimitives.ReadUInt64BigEndian(value) : null;
 }

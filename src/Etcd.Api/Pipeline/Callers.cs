@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -65,11 +66,11 @@ public sealed class Callers(IMember member)
     /// <summary>Whether the caller is root, or need not be. A member that has not caught up may not know that authentication is on.</summary>
     public async ValueTask<bool> MaySeeAllAsync(Call call) => (member.IsReady && !member.Auth.Current.Enabled) || await IsRootAsync(call);
 
-    /// <summary>Proposes a decoded request, without its unknown fields. Protobuf's parser also keeps a field of the wrong type as unknown,
-    /// and Go's etcd before 3.7 crashes at such an entry, at every start again.</summary>
+    /// <summary>Proposes a decoded request, without its unknown fields. Go's etcd before 3.7 crashes at an entry with a field of the wrong
+    /// type, at every start again.</summary>
     public ValueTask<ApplyResult> ProposeAsync<T>(ServerCall call, RequestKind kind, T request)
         where T : IMessage<T>, new() =>
-        ProposeAsync(call, kind, KnownFields<T>.Parser.ParseFrom(request.ToByteArray()).ToByteArray());
+        ProposeAsync(call, kind, UnknownFields.EncodeKnown(request));
 
     /// <summary>Proposes a request in the caller's name.</summary>
     /// <param name="request">It must have passed a reader that rejects fields of the wrong type.</param>
@@ -158,11 +159,5 @@ public sealed class Callers(IMember member)
         }
         call.Caller = caller ?? (call.Caller?.Proof.HasFlag(Credentials.V2User) == true ? call.Caller : null);
         return IdentityOf(caller);
-    }
-
-    private static class KnownFields<T>
-        where T : IMessage<T>, new()
-    {
-        public static MessageParser<T> Parser { get; } = new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true);
     }
 }

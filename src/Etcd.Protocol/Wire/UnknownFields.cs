@@ -1,9 +1,11 @@
 using System.Buffers;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
 namespace Etcd.Protocol.Wire;
 
-/// <summary>Removes the fields that Go's etcd ignores. From 3.5 on it copies them from a request into the log as they are.</summary>
+/// <summary>Removes the fields that Go's etcd ignores. From 3.5 on it copies them from a request into the log as they are, and
+/// those in the options of a new user into the database.</summary>
 /// <remarks>It accepts more there than our readers: groups, also with the wrong end; tags and numbers that overflow; and in 3.7, known
 /// fields of the wrong type.</remarks>
 public static class UnknownFields
@@ -13,7 +15,27 @@ public static class UnknownFields
     /// <summary>Enough for the deepest transaction that is applied, which has two messages for each level.</summary>
     private const int MaxDepth = 1030;
 
-    /// <param name="type">A message of etcd's log. Those have no packed lists and no numbers of a fixed size.</param>
+    /// <summary>Decodes a message that Go's etcd may have written. Its unknown fields are kept if protobuf's parser accepts them.</summary>
+    /// <exception cref="InvalidProtocolBufferException">A known field is malformed, or an unknown one has no end.</exception>
+    public static T Parse<T>(MessageParser<T> parser, ReadOnlySpan<byte> message)
+        where T : IMessage<T>, new()
+    {
+        try
+        {
+            return parser.ParseFrom(message);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return parser.ParseFrom(Remove(message.ToArray(), new T().Descriptor).Span);
+        }
+    }
+
+    /// <summary>Encodes the known fields of a decoded message. Protobuf's parser counts a field of the wrong type as unknown.</summary>
+    public static byte[] EncodeKnown<T>(T message)
+        where T : IMessage<T>, new() =>
+        new MessageParser<T>(static () => new T()).WithDiscardUnknownFields(true).ParseFrom(message.ToByteArray()).ToByteArray();
+
+    /// <param name="type">A message of etcd's log or database. Those have no packed lists and no numbers of a fixed size.</param>
     /// <returns>The message itself if Go's etcd cannot decode it either.</returns>
     public static ReadOnlyMemory<byte> Remove(ReadOnlyMemory<byte> message, MessageDescriptor type)
     {

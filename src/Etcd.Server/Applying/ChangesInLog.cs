@@ -16,8 +16,7 @@ internal sealed class ChangesInLog(Logger log)
     {
         if ((effects & (ApplyEffects.AuthChanged | ApplyEffects.AlarmsChanged)) == ApplyEffects.None)
             return;
-        ReadOnlyMemory<byte> known = UnknownFields.Remove(entry, InternalRaftRequest.Descriptor);
-        InternalRaftRequest request = InternalRaftRequest.Parser.ParseFrom(known.Span);
+        InternalRaftRequest request = UnknownFields.Parse(InternalRaftRequest.Parser, entry.Span);
         if (request.Alarm is { } alarm)
             Tell(alarm);
         else

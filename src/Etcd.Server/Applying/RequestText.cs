@@ -1,4 +1,5 @@
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 
@@ -13,7 +14,7 @@ internal static class RequestText
         InternalRaftRequest request;
         try
         {
-            request = InternalRaftRequest.Parser.ParseFrom(entry.Span);
+            request = UnknownFields.Parse(InternalRaftRequest.Parser, entry.Span);
         }
         catch (InvalidProtocolBufferException)
         {

@@ -168,8 +168,9 @@ internal sealed class EntryAudit : IDeletionListener
             RequestReader.AddId(Detail.Member, change.NodeId, _subject);
             return done.Result.Error is null ? change.Id : null;
         }
-        var fields = RaftRequestFields.Parse(entry.Data.Span);
-        ReadOnlySpan<byte> request = entry.Data.Span[fields.Body];
+        ReadOnlySpan<byte> data = (done.HasOddFields ? UnknownFields.Remove(entry.Data, InternalRaftRequest.Descriptor) : entry.Data).Span;
+        var fields = RaftRequestFields.Parse(data);
+        ReadOnlySpan<byte> request = data[fields.Body];
         return fields.Form == RaftRequestForm.V3
             ? DescribeV3(fields, request, done, inDatabase, ref happened)
             : DescribeV2(request, done, ref happened);

@@ -41,6 +41,9 @@ public readonly record struct AppliedEntry(ulong RequestId, ApplyResult Result)
     /// <summary>It was a membership entry, accepted or not.</summary>
     public bool IsConfChange { get; init; }
 
+    /// <summary>Its request could be read only after <see cref="Protocol.Wire.UnknownFields.Remove"/>.</summary>
+    public bool HasOddFields { get; init; }
+
     /// <summary>Set for a compaction: tells when its data is removed from the database. A physical one is answered only then.</summary>
     public CompactionHandle? Compaction { get; init; }
 

@@ -112,7 +112,7 @@ public sealed class StateMachine
             Invariant.Holds(!rule.IsAboutCluster, $"entry {entry.Index} cannot be understood: {rule.Kind}: {e.Message}");
             Invariant.Holds(_mvcc.DatabaseWrites == writes, $"entry {entry.Index} is half applied and cannot be read on: {e.Message}");
             if (UnknownFields.Remove(entry.Data, InternalRaftRequest.Descriptor) is var known && known.Length < entry.Data.Length)
-                return ApplyNormal(entry with { Data = known }, context);
+                return ApplyNormal(entry with { Data = known }, context) with { HasOddFields = true };
             // Every member rejects it in the same way, so no client can stop the cluster with it.
             var refusal = new EtcdError(StatusCode.Internal, $"etcdserver: malformed request: {e.Message}");
             return request.Respond(ApplyResult.Refused(refusal));

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Etcd.Foundation;
 using Etcd.Protocol.Auth;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Google.Protobuf;
 
@@ -52,10 +53,10 @@ internal static class AuthRecords
 
     private static Dictionary<string, T> ReadByName<T>(
         IBackend backend, Bucket bucket, string kind, MessageParser<T> parser, Func<T, ByteString> nameOf)
-        where T : IMessage<T>
+        where T : IMessage<T>, new()
     {
         var records = new Dictionary<string, T>(StringComparer.Ordinal);
-        foreach (T record in backend.Scan(bucket).Select(pair => parser.ParseFrom(pair.Value.Span)))
+        foreach (T record in backend.Scan(bucket).Select(pair => UnknownFields.Parse(parser, pair.Value.Span)))
         {
             if (!records.TryAdd(nameOf(record).ToStringUtf8(), record))
                 throw new AmbiguousNameException(kind, nameOf(record));

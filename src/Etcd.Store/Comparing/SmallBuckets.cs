@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Bolt;
 using Etcd.Protocol.Auth;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
@@ -69,7 +70,7 @@ public sealed class SmallBuckets
             return;
         _records[(bucket, ByteString.CopyFrom(key))] = bucket switch
         {
-            Bucket.AuthUsers when _hasOwnSalts => WithoutHash(User.Parser.ParseFrom(value)),
+            Bucket.AuthUsers => Comparable(UnknownFields.Parse(User.Parser, value)),
             Bucket.AuthRoles => RightsOf(Role.Parser.ParseFrom(value).KeyPermission),
             Bucket.Lease => WithoutCheckpoint(Protocol.Leases.Lease.Parser.ParseFrom(value)),
             // Only the ids count. Before 3.6, Go's members read the rest from the v2 store, and some do not update it here.
@@ -78,10 +79,11 @@ public sealed class SmallBuckets
         };
     }
 
-    private static ByteString WithoutHash(User user)
+    private ByteString Comparable(User user)
     {
-        user.Password = ByteString.CopyFromUtf8(user.Password.IsEmpty || user.Options is { NoPassword: true } ? "" : "hash");
-        return user.ToByteString();
+        if (_hasOwnSalts)
+            user.Password = ByteString.CopyFromUtf8(user.Password.IsEmpty || user.Options is { NoPassword: true } ? "" : "hash");
+        return ByteString.CopyFrom(UnknownFields.EncodeKnown(user));
     }
 
     /// <summary>A flag of each member decides whether it stores the remaining time.</summary>

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Differential;
@@ -11,33 +11,15 @@ namespace Differential;
 /// <param name="certificate">Null for a member without TLS.</param>
 internal sealed class RawClient(string endpoint, X509Certificate2? certificate) : IDisposable
 {
-    private const int PrefixBytes = 5;
-
-    private readonly HttpClient _http = new(new SocketsHttpHandler
-    {
-        UseProxy = false,
-        SslOptions =
-        {
-            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
-            LocalCertificateSelectionCallback = certificate is null ? null : (_, _, _, _, _) => certificate,
-        },
-    })
-    { BaseAddress = new Uri($"{(certificate is null ? "http" : "https")}://{endpoint}") };
+    private readonly HttpClient _http = RawGrpc.CreateClient(certificate, TimeSpan.FromSeconds(100));
+    private readonly string _url = $"{(certificate is null ? "http" : "https")}://{endpoint}";
 
     /// <exception cref="TimeoutException">The outcome is unknown.</exception>
     /// <exception cref="HttpRequestException">The member is down.</exception>
     public async Task<Response> SendAsync(Call call, string? token = null)
     {
-        byte[] frame = [.. new byte[PrefixBytes], .. call.Bytes.Span];
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), call.Bytes.Length);
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"/{call.Descriptor.Service.FullName}/{call.Method}")
-        {
-            Version = HttpVersion.Version20,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new ByteArrayContent(frame) { Headers = { ContentType = new("application/grpc") } },
-        };
-        if (token is not null)
-            request.Headers.Add("token", token);
+        using HttpRequestMessage request =
+            RawGrpc.CreateRequest($"{_url}/{call.Descriptor.Service.FullName}/{call.Method}", call.Bytes.Span, token);
         using HttpResponseMessage http = await _http.SendAsync(request);
         string Header(string name) =>
             http.TrailingHeaders.TryGetValues(name, out IEnumerable<string>? values) || http.Headers.TryGetValues(name, out values)
@@ -49,7 +31,7 @@ internal sealed class RawClient(string endpoint, X509Certificate2? certificate) 
         return response.IsUncertain ? throw new TimeoutException($"{call}: {response}") : response;
     }
 
-    public Task<string> GetAsync(string path) => _http.GetStringAsync(new Uri(path, UriKind.Relative));
+    public Task<string> GetAsync(string path) => _http.GetStringAsync(new Uri(_url + path));
 
     public void Dispose() => _http.Dispose();
 
@@ -58,8 +40,8 @@ internal sealed class RawClient(string endpoint, X509Certificate2? certificate) 
         List<IMessage> messages = [];
         while (!body.IsEmpty)
         {
-            int end = PrefixBytes + BinaryPrimitives.ReadInt32BigEndian(body[1..]);
-            messages.Add(parser.ParseFrom(body[PrefixBytes..end]));
+            int end = RawGrpc.PrefixBytes + BinaryPrimitives.ReadInt32BigEndian(body[1..]);
+            messages.Add(parser.ParseFrom(body[RawGrpc.PrefixBytes..end]));
             // These differ between any two clusters.
             if (Responses.HeaderOf(messages[^1]) is { } header)
                 (header.ClusterId, header.MemberId, header.RaftTerm) = (0, 0, 0);

@@ -1,6 +1,5 @@
-using System.Buffers.Binary;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.TestKit;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 
@@ -9,17 +8,7 @@ namespace Twin;
 /// <summary>A client with or without a certificate. It trusts every server: what is compared is whom the server trusts.</summary>
 internal sealed class Caller(string name, X509Certificate2? certificate) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler
-    {
-        UseProxy = false,
-        AllowAutoRedirect = false,
-        SslOptions =
-        {
-            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
-            LocalCertificateSelectionCallback = certificate is null ? null : (_, _, _, _, _) => certificate,
-        },
-    })
-    { Timeout = TimeSpan.FromSeconds(30) };
+    private readonly HttpClient _http = RawGrpc.CreateClient(certificate, TimeSpan.FromSeconds(30));
 
     public string Name => name;
 
@@ -56,21 +45,12 @@ internal sealed class Caller(string name, X509Certificate2? certificate) : IDisp
 
     private async Task<(bool HasResponse, byte[]? Message)> SendAsync(string url, string method, IMessage message)
     {
-        byte[] frame = [0, 0, 0, 0, 0, .. message.ToByteArray()];
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), frame.Length - 5);
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{url}/etcdserverpb.{method}")
-        {
-            Version = HttpVersion.Version20,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new ByteArrayContent(frame) { Headers = { ContentType = new("application/grpc") } },
-        };
-        if (Token is not null)
-            request.Headers.Add("token", Token);
+        using HttpRequestMessage request = RawGrpc.CreateRequest($"{url}/etcdserverpb.{method}", message.ToByteArray(), Token);
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request);
             bool isOk = response.TrailingHeaders.TryGetValues("grpc-status", out IEnumerable<string>? status) && status.Single() == "0";
-            return (true, isOk ? (await response.Content.ReadAsByteArrayAsync())[5..] : null);
+            return (true, isOk ? (await response.Content.ReadAsByteArrayAsync())[RawGrpc.PrefixBytes..] : null);
         }
         catch (HttpRequestException)
         {

@@ -65,8 +65,7 @@ public sealed class HsmTests : IDisposable
     {
         // The server of this test inherits the variable that SoftHSM reads.
         string script = $"exec {OurTool.PathOf("cfssl")} serve -ca {P("ec.pem")} {string.Join(' ', Flags("ec", Pin))} \"$@\"";
-        File.WriteAllText(P("serve.sh"), $"#!/bin/sh\nexport SOFTHSM2_CONF={_environment["SOFTHSM2_CONF"]}\nshift\n{script}\n");
-        File.SetUnixFileMode(P("serve.sh"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Executable.Write(P("serve.sh"), $"#!/bin/sh\nexport SOFTHSM2_CONF={_environment["SOFTHSM2_CONF"]}\nshift\n{script}\n");
         using RunningServer server = RunningServer.Start(P("serve.sh"), "serve");
         ToolResult made = DebianCfssl.Run("gencert", "-remote", "http://" + server.Address, P("leaf.json"));
         Assert.True(made.ExitCode == 0, made.Error + server.Log);

@@ -17,13 +17,14 @@ public sealed class ArchitectureTests
         using var folder = new TempDirectory();
         string own = folder.Combine("own"), other = folder.Combine("other"), into = folder.Combine("packages");
         byte[] header = [0x7F, .. "ELF"u8, .. new byte[14], s_isArm ? (byte)0x3E : (byte)0xB7, 0, .. "GLIBC_2.28"u8];
+        File.WriteAllBytes(folder.Combine("header"), header);
         foreach (string name in Packages.Programs)
         {
-            WriteProgram(Path.Combine(own, name), "#!/bin/sh\n# GLIBC_2.17\n"u8.ToArray());
-            WriteProgram(Path.Combine(other, name), header);
+            Executable.Write(Path.Combine(own, name), "#!/bin/sh\n# GLIBC_2.17\n");
+            Executable.Copy(folder.Combine("header"), Path.Combine(other, name));
         }
-        WriteProgram(folder.Combine($"tools/qemu-{s_otherMachine}"), "#!/bin/sh\necho help\n"u8.ToArray());
-        WriteProgram(folder.Combine("root/usr/lib/libssl.so.3"), "the other libssl"u8.ToArray());
+        Executable.Write(folder.Combine($"tools/qemu-{s_otherMachine}"), "#!/bin/sh\necho help\n");
+        Executable.Write(folder.Combine("root/usr/lib/libssl.so.3"), "the other libssl");
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = $"{folder.Combine("tools")}:{Environment.GetEnvironmentVariable("PATH")}",
@@ -61,11 +62,4 @@ public sealed class ArchitectureTests
     }
 
     private static string Run(string program, params string[] arguments) => RealTool.Run(program, arguments).Succeeded().Output;
-
-    private static void WriteProgram(string path, byte[] content)
-    {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.WriteAllBytes(path, content);
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-    }
 }

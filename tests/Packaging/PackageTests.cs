@@ -128,8 +128,7 @@ public sealed partial class PackageTests(Packages packages)
         using var folder = new TempDirectory();
         string install = Path.Combine(packages.Unpack(folder), "install.sh");
         // A system whose list of libraries is short.
-        File.WriteAllText(folder.Combine("ldconfig"), "#!/bin/sh\necho 'libc.so.6 (libc6,x86-64) => /lib/libc.so.6'\n");
-        File.SetUnixFileMode(folder.Combine("ldconfig"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Executable.Write(folder.Combine("ldconfig"), "#!/bin/sh\necho 'libc.so.6 (libc6,x86-64) => /lib/libc.so.6'\n");
         var path = new Dictionary<string, string>(StringComparer.Ordinal) { ["PATH"] = $"{folder.Path}:{Environment.GetEnvironmentVariable("PATH")}" };
         string said = RealTool.Run(install, ["--prefix", folder.Combine("prefix")], environment: path).Succeeded().Output;
         Assert.Contains("install libssl3 (Debian, Ubuntu)", said, StringComparison.Ordinal);
@@ -140,9 +139,7 @@ public sealed partial class PackageTests(Packages packages)
     {
         using var folder = new TempDirectory();
         string tree = packages.Unpack(folder), program = Path.Combine(tree, "bin", "etcdutl");
-        File.Delete(program);
-        File.WriteAllText(program, "#!/bin/sh\necho 'libssl.so.3: cannot open shared object file' >&2\nexit 127\n");
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Executable.Write(program, "#!/bin/sh\necho 'libssl.so.3: cannot open shared object file' >&2\nexit 127\n");
         ToolResult result = RealTool.Run(Path.Combine(tree, "install.sh"), ["--prefix", folder.Combine("prefix")]);
         Assert.Equal((1, "install.sh: etcdutl does not run here: libssl.so.3: cannot open shared object file\n"), (result.ExitCode, result.Error));
     }

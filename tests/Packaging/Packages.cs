@@ -16,13 +16,12 @@ public sealed class Packages : IDisposable
         foreach (string name in Programs)
         {
             string path = Path.Combine(programs, name);
-            File.WriteAllText(path, $$"""
+            Executable.Write(path, $$"""
                 #!/bin/sh
                 # GLIBC_2.17
                 case $1 in __complete) echo put ;; *) echo "{{name}} $*" ;; esac
 
                 """);
-            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
         Build([programs, Output]);
     }

@@ -24,10 +24,9 @@ public sealed class ResultsPageTests : IDisposable
     public ResultsPageTests()
     {
         Directory.CreateDirectory(_root.Combine("benchmarks"));
-        File.Copy(Path.Combine(Packages.Sources, "..", "benchmarks", "results.py"), Script);
+        Executable.Copy(Path.Combine(Packages.Sources, "..", "benchmarks", "results.py"), Script);
         File.WriteAllText(Page, Section + LongHeading + Section);
-        File.WriteAllText(_root.Combine("etcd"), "#!/bin/sh\necho 'etcd Version: 1.2.3'\n");
-        File.SetUnixFileMode(_root.Combine("etcd"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Executable.Write(_root.Combine("etcd"), "#!/bin/sh\necho 'etcd Version: 1.2.3'\n");
     }
 
     private string Script => _root.Combine("benchmarks/results.py");

@@ -10,7 +10,7 @@ public sealed class VersionTests : IDisposable
     public VersionTests()
     {
         Directory.CreateDirectory(_repository.Combine("packaging"));
-        File.Copy(Path.Combine(Packages.Sources, "version.sh"), _repository.Combine("packaging/version.sh"));
+        Executable.Copy(Path.Combine(Packages.Sources, "version.sh"), _repository.Combine("packaging/version.sh"));
         File.WriteAllText(
             _repository.Combine("CHANGELOG.md"), "# Changelog\n\n## Unreleased\n\n## 3.7.1+sharp.9 (2026-01-01)\n\n## 3.7.1+sharp.8\n");
         Git("init", "--quiet");

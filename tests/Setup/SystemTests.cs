@@ -36,9 +36,8 @@ public sealed class SystemTests
         foreach (string name in new[] { "etcd", "etcdctl", "etcdutl" })
         {
             string script = $"#!/bin/sh\nexec {loader} --library-path {glibc}:$LD_LIBRARY_PATH {OurProgram.Native(name)} \"$@\"\n";
-            File.WriteAllText(site.PathOf($"bin/{name}"), script);
+            Executable.Write(site.PathOf($"bin/{name}"), script);
         }
-        await site.RunAsync("chmod +x bin/*");
         site.Variables["PATH"] = $"{site.PathOf("bin")}:/usr/bin:/bin";
 
         await UseEveryFeatureAsync(site, "$URL");

@@ -49,12 +49,11 @@ public sealed class SystemCallTests : IDisposable
     private string Wrap(string program, string calls, string error, string? path)
     {
         string script = _folder.Combine("program"), only = path is null ? "" : $"-P {path}";
-        File.WriteAllText(script, $"""
+        Executable.Write(script, $"""
             #!/bin/sh
             exec {RealTool.Require("strace", "strace")} -D -f -qq -A -o {_folder.Combine("trace")} {only} \
               -e trace={calls} -e inject={calls}:error={error} {program} "$@"
             """);
-        RealTool.Run("/bin/chmod", ["+x", script]).Succeeded();
         return script;
     }
 }

@@ -126,7 +126,7 @@ public sealed class RehearsalTests
     public void GoProgram_WithoutAFileOnThisMachine_RunsOnlyWithConsent()
     {
         using var folder = new TempDirectory();
-        File.Copy(EtcdProgram.Debian(), folder.Combine("etcd"));
+        Executable.Copy(EtcdProgram.Debian(), folder.Combine("etcd"));
         using var member = new RehearsedMember(folder.Combine("etcd"));
         member.Run("put a 1");
         File.Delete(folder.Combine("etcd"));
@@ -141,8 +141,7 @@ public sealed class RehearsalTests
     {
         using var member = new RehearsedMember();
         string program = member.Folder.Combine("slow-etcd"), started = member.Folder.Combine("started");
-        File.WriteAllText(program, $"#!/bin/sh\nln -s /proc/$$ {started}\nsleep 1\nkill -KILL $PPID\nexec sleep 300\n");
-        RealTool.Run("/bin/chmod", ["+x", program]);
+        Executable.Write(program, $"#!/bin/sh\nln -s /proc/$$ {started}\nsleep 1\nkill -KILL $PPID\nexec sleep 300\n");
 
         Assert.Equal(137, RealTool.Run("/usr/bin/env", member.Command($"--go-program={program}")).ExitCode);
 

@@ -15,11 +15,9 @@ public sealed class HomelessTests : IDisposable
         RealTool.RequirePrivileges("only root can give a process another passwd");
         string program = _folder.Combine("etcd"), passwd = _folder.Combine("passwd");
         await File.WriteAllTextAsync(passwd, "nobody:x:65534:65534::/nonexistent:/bin/false\n", TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(
+        Executable.Write(
             program,
-            $"#!/bin/sh\nunset HOME\nexec {RealTool.Require("unshare", "util-linux")} -m sh -c 'mount --bind {passwd} /etc/passwd && exec {EtcdProgram.Ours} \"$@\"' sh \"$@\"\n",
-            TestContext.Current.CancellationToken);
-        File.SetUnixFileMode(program, (UnixFileMode)0b111_101_101);
+            $"#!/bin/sh\nunset HOME\nexec {RealTool.Require("unshare", "util-linux")} -m sh -c 'mount --bind {passwd} /etc/passwd && exec {EtcdProgram.Ours} \"$@\"' sh \"$@\"\n");
         TestPair member = _pki.Issue("member"), client = _pki.Issue("client", [TestPki.ClientAuth]);
         string[] flags =
         [

@@ -80,7 +80,7 @@ public sealed class PostQuantumTests : IDisposable
         string libraries = Directory.GetDirectories(Path.Combine(RealTool.RequireOpenSsl35(), "usr/lib"), "*-linux-gnu").Single();
         string folder = Directory.CreateDirectory(_folder.Combine(Guid.NewGuid().ToString("N"))).FullName;
         string loader = Path.Combine(folder, "loader");
-        File.Copy(Directory.GetFiles(libraries, "ld-linux*").Single(), loader);
+        Executable.Copy(Directory.GetFiles(libraries, "ld-linux*").Single(), loader);
         // A program that is not published looks for its assembly beside the process's executable, which is the loader.
         File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(program) + ".dll"), program + ".dll");
         return ["env", $"OPENSSL_CONF={configuration}", loader, "--library-path", libraries];

@@ -17,8 +17,7 @@ public sealed class WithoutOpenSslTests : IDisposable
         File.WriteAllText(_folder.Combine("empty"), "");
         // In a file system view of its own, every OpenSSL that the loader knows is an empty file.
         string hide = $"for file in $(ldconfig -p | sed -n 's/.*=> //p' | grep -E 'lib(ssl|crypto)\\.so' | xargs readlink -f | sort -u); do mount --bind {_folder.Combine("empty")} $file; done";
-        File.WriteAllText(_program, $"#!/bin/sh\nexec {RealTool.Require("unshare", "util-linux")} -m sh -c \"{hide.Replace("$", "\\$", StringComparison.Ordinal)}; exec {EtcdProgram.Ours} \\\"\\$@\\\"\" sh \"$@\"\n");
-        File.SetUnixFileMode(_program, (UnixFileMode)0b111_101_101);
+        Executable.Write(_program, $"#!/bin/sh\nexec {RealTool.Require("unshare", "util-linux")} -m sh -c \"{hide.Replace("$", "\\$", StringComparison.Ordinal)}; exec {EtcdProgram.Ours} \\\"\\$@\\\"\" sh \"$@\"\n");
     }
 
     [Fact]

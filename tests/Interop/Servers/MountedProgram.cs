@@ -12,8 +12,7 @@ internal static class MountedProgram
     public static string Wrap(TempDirectory folder, string program, string resolver)
     {
         string unshare = RealTool.Require("unshare", "util-linux"), script = folder.Combine(Guid.NewGuid().ToString("N"));
-        File.WriteAllText(script, $"#!/bin/sh\nexec {unshare} -m sh -c 'mount --bind {resolver} /etc/resolv.conf && exec {program} \"$@\"' sh \"$@\"\n");
-        RealTool.Run("/bin/chmod", ["+x", script]).Succeeded();
+        Executable.Write(script, $"#!/bin/sh\nexec {unshare} -m sh -c 'mount --bind {resolver} /etc/resolv.conf && exec {program} \"$@\"' sh \"$@\"\n");
         return script;
     }
 }

@@ -11,7 +11,7 @@ internal static class FolderErrors
 
     public static ArchiveException Explain(string root, FileAccess access, Exception error)
     {
-        string path = Quoted(root), user = FileStatus.CurrentUser;
+        string path = PosixShell.Quote(root), user = FileStatus.CurrentUser;
         if (IsHiddenBySystemd(root))
         {
             return Unavailable(
@@ -22,7 +22,10 @@ internal static class FolderErrors
         // A folder behind one that may not be entered looks missing.
         AccessProblem? closed = AccessProblem.FindForReading(root);
         if (closed is not null && closed.Path != root)
-            return Unavailable($"cannot reach the archive {root}: {closed.Reason}", $"sudo chmod o+x {Quoted(closed.Path)}", error);
+        {
+            return Unavailable(
+                $"cannot reach the archive {root}: {closed.Reason}", $"sudo chmod o+x {PosixShell.Quote(closed.Path)}", error);
+        }
         if (File.Exists(root))
             return Unavailable($"the archive {root} is a file", "give the URL of a folder", error);
         if (!Directory.Exists(root))
@@ -42,7 +45,7 @@ internal static class FolderErrors
         if (error is not UnauthorizedAccessException)
             return Unavailable($"the archive {root} fails: {error.Message}", $"check its volume: findmnt --target {path}", error);
         // Only the archive's own names: the folder may hold other things.
-        string names = $"-path {Quoted(root + "/timeline-*")} -o -path {Quoted($"{root}/{ArchiveFolder.Incoming}*")}";
+        string names = $"-path {PosixShell.Quote(root + "/timeline-*")} -o -path {PosixShell.Quote($"{root}/{ArchiveFolder.Incoming}*")}";
         if (SharedGroup.Of(root) is not null && AccessProblem.Find(root) is null)
         {
             return Unavailable(
@@ -72,12 +75,7 @@ internal static class FolderErrors
         Environment.GetEnvironmentVariable("STATE_DIRECTORY") == "/var/lib/etcd" && !Directory.Exists(root)
         && root.Split('/') is [_, "home" or "root" or "tmp", ..] or [_, "var", "tmp", ..];
 
-    private static string MakeRoom(string root) => $"free or add space (df -h {Quoted(root)}), or lower --archive-retention";
-
-    private static string Quoted(string path) =>
-        path.All(static letter => char.IsAsciiLetterOrDigit(letter) || "/._-".Contains(letter, StringComparison.Ordinal))
-            ? path
-            : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    private static string MakeRoom(string root) => $"free or add space (df -h {PosixShell.Quote(root)}), or lower --archive-retention";
 
     private static ArchiveException Unavailable(string message, string fix, Exception? cause = null) =>
         new(ArchiveError.Unavailable, message, fix, cause);

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Encryption.Sources.Files;
@@ -8,7 +9,7 @@ namespace Etcd.Encryption.Sources.Files;
 internal static class KeyFile
 {
     /// <summary>Never overwrites a file: data may depend on it.</summary>
-    public static string MakeCommand(string path) => $"(umask 077; set -C; openssl rand -hex 32 > {KeyPath.ForShell(path)})";
+    public static string MakeCommand(string path) => $"(umask 077; set -C; openssl rand -hex 32 > {PosixShell.Quote(path)})";
 
     /// <returns>At least one; the first wraps.</returns>
     public static IReadOnlyList<IFileKey> Read(SecretFile file)
@@ -56,7 +57,7 @@ internal static class KeyFile
         content.Length > AesKey.Bytes && content.AsSpan(AesKey.Bytes) is [(byte)'\n'] or [(byte)'\r', (byte)'\n']
             ? Invalid.Key(
                 $"{file} has {AesKey.Bytes} raw bytes and a line break, so an editor or a shell may have changed the key",
-                $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {KeyPath.ForShell(file.Path)}; {NewKey(file)}")
+                $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; {NewKey(file)}")
             : Wrong(file, $"has {content.Length} bytes that are neither hex nor base64, and a raw key has {AesKey.Bytes}");
 
     private static KeyException Wrong(SecretFile file, string found) =>

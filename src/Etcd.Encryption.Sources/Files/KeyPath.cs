@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Encryption.Sources.Files;
 
@@ -6,11 +7,6 @@ namespace Etcd.Encryption.Sources.Files;
 internal static partial class KeyPath
 {
     public const string Scheme = "file:";
-
-    private const string Credentials = "CREDENTIALS_DIRECTORY";
-
-    /// <summary>systemd expands none of them in an EnvironmentFile, where the packaged unit has its settings.</summary>
-    private static readonly string[] s_credentialPrefixes = [$"${Credentials}/", $"${{{Credentials}}}/", "%d/"];
 
     /// <param name="text">With or without the scheme.</param>
     /// <returns>An absolute path.</returns>
@@ -21,22 +17,16 @@ internal static partial class KeyPath
             path = path[2..];
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
             throw Invalid.Key("file: is not followed by a path", "write file:/etc/etcd/encryption.key");
-        if (s_credentialPrefixes.FirstOrDefault(prefix => path.StartsWith(prefix, StringComparison.Ordinal)) is not { } credentials)
+        if (SystemdCredential.NameIn(path) is not { } name)
             return Path.GetFullPath(path);
-        string name = path[credentials.Length..];
-        return environment(Credentials) is { Length: > 0 } folder
+        return environment(SystemdCredential.FolderVariable) is { Length: > 0 } folder
             ? Path.Join(folder, name)
             : throw Invalid.Key(
-                $"{path} is a credential of systemd, and {Credentials} is not set",
-                $"add LoadCredential={name}:PATH or LoadCredentialEncrypted={name}:PATH to the unit; outside it, give the file's own path");
+                $"{path} is a credential of systemd, and {SystemdCredential.FolderVariable} is not set", SystemdCredential.FixFor(name));
     }
 
     /// <summary>Rewrites each relative path in a list of sources. Credentials of systemd stay as they are.</summary>
     public static string MakeAbsolute(string sources) => RelativePath().Replace(sources, static path => Path.GetFullPath(path.Value));
-
-    public static string ForShell(string path) => path.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' or '_')
-        ? path
-        : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RelativePath();

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation;
 
 namespace Etcd.Encryption.Sources.Files;
 
@@ -28,7 +29,7 @@ internal sealed class RsaKey : IFileKey
         {
             throw Invalid.Key(
                 $"{file} holds a private key, which must not be on a member",
-                $"give only its public half: openssl pkey -in {KeyPath.ForShell(file.Path)} -pubout -out recovery-public.pem");
+                $"give only its public half: openssl pkey -in {PosixShell.Quote(file.Path)} -pubout -out recovery-public.pem");
         }
         return Read(file, isPrivate: false, () => text.Contains("BEGIN CERTIFICATE-----", StringComparison.Ordinal)
             ? OfCertificate(text)
@@ -47,7 +48,7 @@ internal sealed class RsaKey : IFileKey
         {
             throw Invalid.Key(
                 $"{file} is protected by a passphrase",
-                $"in bash, pass it through a pipe: --encryption-key file:<(openssl pkey -in {KeyPath.ForShell(file.Path)})");
+                $"in bash, pass it through a pipe: --encryption-key file:<(openssl pkey -in {PosixShell.Quote(file.Path)})");
         }
         return Read(file, isPrivate: true, () => Import(text));
     }

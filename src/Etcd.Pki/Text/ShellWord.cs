@@ -4,8 +4,5 @@ namespace Etcd.Pki.Text;
 public static class ShellWord
 {
     /// <summary>The word as it is if a POSIX shell leaves it alone, else in single quotes.</summary>
-    public static string Quote(string word) =>
-        word.Length > 0 && word.All(static character => char.IsLetterOrDigit(character) || "-_./:=,@%+".Contains(character, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+    public static string Quote(string word) => Foundation.PosixShell.Quote(word);
 }

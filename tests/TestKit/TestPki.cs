@@ -92,6 +92,16 @@ public sealed class TestPki : IDisposable
         return path;
     }
 
+    /// <summary>Encrypts the pair's key in its file, as PKCS#8.</summary>
+    public TestPair Encrypt(TestPair pair, string password, int iterations = 1000)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(File.ReadAllText(pair.Key));
+        var cipher = new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, iterations);
+        Write(Path.GetFileName(pair.Key), key.ExportEncryptedPkcs8PrivateKeyPem(password, cipher));
+        return pair;
+    }
+
     /// <summary>Puts another pair into the files of <paramref name="pair"/>.</summary>
     public void Replace(TestPair pair, TestPair by)
     {

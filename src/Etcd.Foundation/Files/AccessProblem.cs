@@ -14,6 +14,9 @@ public sealed partial record AccessProblem(string Path, string Reason, string Ow
     /// <summary>A folder that this process may not enter: whether anything in it exists is unknown.</summary>
     public bool IsClosedFolder { get; init; }
 
+    /// <summary>The command that solves a problem of <see cref="FindForReading"/>.</summary>
+    public string ReadingFix => IsClosedFolder ? $"chmod o+x {Path}" : $"chown {User} {Path}";
+
     /// <summary>Asks the system whether this process may read and write a file, or read, write and enter a folder.</summary>
     /// <returns>Null if it may, or if nothing has this name.</returns>
     public static AccessProblem? Find(string path) => Find(path, Directory.Exists(path) ? MayRead | MayWrite | MayExecute : MayRead | MayWrite);

@@ -28,6 +28,7 @@ public sealed record EtcdClientOptions
 
     /// <summary>Reads options from a text such as <c>etcd://user:password@m1:2379,m2:2379?ca=ca.pem&amp;timeout=5s</c>.</summary>
     /// <param name="connectionString">After the question mark, <c>ca</c>, <c>cert</c> and <c>key</c> are the files of <see cref="UseTls"/>,
+    /// <c>key-password-file</c> is <see cref="KeyPasswordFile"/>,
     /// <c>tls=true</c> uses TLS without them, and <c>timeout</c> is <see cref="RequestTimeout"/>. Special characters are escaped as in URLs.</param>
     /// <exception cref="FormatException">The text does not have this form.</exception>
     /// <inheritdoc cref="UseTls" path="/exception"/>
@@ -37,13 +38,13 @@ public sealed record EtcdClientOptions
     /// changed.</summary>
     /// <param name="authorityFile">The authorities that may sign the server's certificate; null: those that this machine trusts.</param>
     /// <param name="certificateFile">The client's certificate, with intermediate certificates after it; null: none.</param>
-    /// <param name="keyFile">The certificate's private key.</param>
+    /// <param name="keyFile">The certificate's private key. If it is encrypted, set <see cref="KeyPasswordFile"/> first.</param>
     /// <exception cref="ArgumentException">There is a certificate without a key, or a key without a certificate.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
     /// <exception cref="System.Security.Cryptography.CryptographicException">A file has no certificate or key, or they do not match.</exception>
     public EtcdClientOptions UseTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null)
     {
-        TlsFiles = new TlsFiles(authorityFile, certificateFile, keyFile);
+        TlsFiles = new TlsFiles(authorityFile, certificateFile, keyFile, KeyPasswordFile);
         _tls = TlsFiles.Settings;
         return this;
     }
@@ -52,6 +53,10 @@ public sealed record EtcdClientOptions
     /// <inheritdoc cref="UseTls"/>
     public EtcdClientOptions WithTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null) =>
         (this with { }).UseTls(authorityFile, certificateFile, keyFile);
+
+    /// <summary>A file with the password of the key that <see cref="UseTls"/> reads, if that is encrypted PKCS#8. Each line is
+    /// tried.</summary>
+    public string? KeyPasswordFile { get; init; }
 
     /// <summary>Where <see cref="Tls"/> came from, unless it was replaced later.</summary>
     internal TlsFiles? TlsFiles { get; private set; }

@@ -236,6 +236,9 @@ public sealed record MemberOptions
     /// <summary><c>simple</c>, <c>jwt,option=value,…</c>, or empty for no tokens at all.</summary>
     public string AuthToken { get; set; } = "simple";
 
+    /// <summary>Has the password of the private key in <see cref="AuthToken"/>, if that is encrypted.</summary>
+    public string KeyPasswordFile { get; set; } = "";
+
     /// <summary>Idle time that ends a simple token.</summary>
     public TimeSpan TokenTtl { get; set; } = TimeSpan.FromSeconds(300);
 

@@ -275,7 +275,8 @@ public sealed class TlsPolicy : IDisposable
         return (own, hasDialPair ? WatchPair(dialCert, dialKey, OwnUse.Dial, generated: null) : own);
 
         WatchedFiles<Identity> WatchPair(NamedFile certFile, NamedFile keyFile, OwnUse usedFor, SelfSignedFiles? generated) =>
-            new("certificate", [certFile.Path, keyFile.Path], new IdentityReader(certFile, keyFile, usedFor, clock, log).Read, log)
+            new("certificate", [certFile.Path, keyFile.Path],
+                new IdentityReader(certFile, keyFile, usedFor, clock, log, settings.KeyPasswordFile).Read, log)
             {
                 Prepare = generated is null ? null : generated.KeepValid,
             };

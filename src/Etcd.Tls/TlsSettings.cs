@@ -19,13 +19,16 @@ public sealed record TlsSettings
     /// <summary>PEM: the certificate, then the intermediates that lead to its CA.</summary>
     public string CertFile { get; set; } = "";
 
-    /// <summary>PEM, not encrypted.</summary>
+    /// <summary>PEM.</summary>
     public string KeyFile { get; set; } = "";
 
     /// <summary>Shown when dialling, instead of <see cref="CertFile"/>.</summary>
     public string ClientCertFile { get; set; } = "";
 
     public string ClientKeyFile { get; set; } = "";
+
+    /// <summary>Has the passwords of encrypted keys, one on each line.</summary>
+    public string KeyPasswordFile { get; set; } = "";
 
     /// <summary>PEM bundle. Given, it makes a listener demand client certificates, and is whom a dialler trusts.</summary>
     public string TrustedCaFile { get; set; } = "";

@@ -48,7 +48,7 @@ public sealed class PolicyTests : IDisposable
         key.ImportFromPem(File.ReadAllText(pair.Key));
         string encrypted = _pki.Write(
             "encrypted.pem", key.ExportEncryptedPkcs8PrivateKeyPem("x", new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)));
-        Refused(Served(pair) with { KeyFile = encrypted }, "tls: failed to parse private key", $"openssl pkey -in {encrypted}");
+        Refused(Served(pair) with { KeyFile = encrypted }, "tls: failed to parse private key", "--key-password-file");
     }
 
     [Fact]

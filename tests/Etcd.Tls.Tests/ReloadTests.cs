@@ -54,6 +54,33 @@ public sealed class ReloadTests : IDisposable
         Assert.Single(host.Sink.All, line => line.StartsWith("refused a changed certificate", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task EncryptedKey_NeedsAPasswordOnlyWhenItChanges_AndTheOldOneServesUntilThen()
+    {
+        TestPair server = _pki.Encrypt(_pki.Issue(), "first");
+        string passwords = _pki.Write("passwords", "first");
+        await using TlsServer host =
+            await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, KeyPasswordFile = passwords });
+        async Task<int> CountReloadsAsync()
+        {
+            using HttpClient client = host.NewClient(_pki);
+            await AskAsync(client);
+            return host.Sink.All.Count(static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
+        }
+
+        File.Delete(passwords);
+        _pki.Replace(server, server);
+        Assert.Equal(1, await CountReloadsAsync());
+        _pki.Replace(server, _pki.Encrypt(_pki.Issue(), "second"));
+        Assert.Equal(1, await CountReloadsAsync());
+        _pki.Write("passwords", "second");
+        Assert.Equal(2, await CountReloadsAsync());
+        _pki.Replace(server, _pki.Issue());
+        Assert.Equal(3, await CountReloadsAsync());
+
+        Assert.Single(host.Sink.All, static line => line.Contains("this key is not encrypted", StringComparison.Ordinal));
+    }
+
     /// <summary>The first stage of a change of CA: both are trusted. etcd reads the bundle once and needs a restart here.</summary>
     [Fact]
     public async Task CaBundle_Extended_LetsTheNewCasClientsIn()

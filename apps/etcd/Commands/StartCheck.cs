@@ -30,7 +30,7 @@ internal static class StartCheck
         Task[] checks =
         [
             Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken),
-            Task.Run(() => TokenSetting.Check(options.Member.AuthToken, log), cancellationToken),
+            Task.Run(() => TokenSetting.Check(options.Member.AuthToken, options.KeyPasswordFile, log), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
             Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
             Task.Run(() => CheckData(options), cancellationToken),

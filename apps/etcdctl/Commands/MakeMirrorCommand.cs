@@ -71,7 +71,10 @@ internal static class MakeMirrorCommand
         {
             Endpoints = [invocation.Arguments[0]],
             Tls = new TlsFiles(flags.Text("dest-cert"), flags.Text("dest-key"), flags.Text("dest-cacert"), "",
-                flags.IsOn("dest-insecure-transport"), SkipsVerification: false),
+                flags.IsOn("dest-insecure-transport"), SkipsVerification: false)
+            {
+                KeyPasswordFile = invocation.Globals.Text("key-password-file"),
+            },
             AuthToken = null,
             IsMirrorDestination = true,
             Credentials = user.Length == 0 ? null

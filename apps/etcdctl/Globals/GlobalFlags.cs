@@ -21,6 +21,7 @@ internal static class GlobalFlags
         Flag.Bool("insecure-skip-tls-verify", value: false, "skip server certificate verification (CAUTION: this option should be enabled only for testing purposes)"),
         Flag.Text("cert", "", "identify secure client using this TLS certificate file"),
         Flag.Text("key", "", "identify secure client using this TLS key file"),
+        Flag.Text("key-password-file", "", "file with the passwords of encrypted key files, one on each line"),
         Flag.Text("cacert", "", "verify certificates of TLS-enabled secure servers using this CA bundle"),
         Flag.Text("auth-jwt-token", "", "JWT token used for authentication (if this option is used, --user and --password should not be set)"),
         Flag.Text("user", "", "username[:password] for authentication (prompt if password is not supplied)"),

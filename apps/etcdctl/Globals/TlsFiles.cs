@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -15,6 +16,9 @@ namespace Etcdctl.Globals;
 /// <summary>The certificate files and switches that make up a client's TLS settings.</summary>
 internal sealed record TlsFiles(string Cert, string Key, string CaCert, string ServerName, bool IsInsecureTransport, bool SkipsVerification)
 {
+    /// <summary>Has the password of <see cref="Key"/>, if that is encrypted.</summary>
+    public string KeyPasswordFile { get; init; } = "";
+
     /// <exception cref="ExitException">A flag is set to an empty name.</exception>
     public static TlsFiles From(FlagSet flags)
     {
@@ -26,7 +30,10 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         // With insecure discovery, certificates need not have the domain's name.
         string serverName = flags.IsOn("insecure-discovery") ? "" : flags.Text("discovery-srv");
         return new TlsFiles(flags.Text("cert"), flags.Text("key"), flags.Text("cacert"), serverName,
-            flags.IsOn("insecure-transport"), flags.IsOn("insecure-skip-tls-verify"));
+            flags.IsOn("insecure-transport"), flags.IsOn("insecure-skip-tls-verify"))
+        {
+            KeyPasswordFile = flags.Text(KeyDecryptor.Flag),
+        };
     }
 
     /// <summary>Reads the files.</summary>
@@ -61,7 +68,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     private SslStreamCertificateContext LoadOwn()
     {
         string certificate = ReadText(Cert);
-        string key = ReadText(Key);
+        string key = ReadKey();
         CheckPair(certificate, key);
         try
         {
@@ -70,6 +77,18 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         catch (Exception problem) when (problem is CryptographicException or ArgumentException)
         {
             throw Invocation.BadArguments($"tls: {problem.Message} (cert {Cert}, key {Key})");
+        }
+    }
+
+    private string ReadKey()
+    {
+        try
+        {
+            return new KeyDecryptor(Key, KeyPasswordFile).Decrypt(ReadText(Key));
+        }
+        catch (CryptographicException locked)
+        {
+            throw Invocation.BadArguments($"tls: failed to parse private key: {Key} {locked.Message}");
         }
     }
 

@@ -35,6 +35,7 @@ internal static class CheckCommand
         var request = new CheckRequest
         {
             Files = [.. invocation.Arguments, .. own],
+            KeyPasswordFile = flags.Text("key-password-file"),
             Role = ParseRole(flags.Text("role")),
             Hosts = flags.List("host"),
             Endpoint = endpoint.Length == 0 ? null : endpoint,
@@ -66,7 +67,10 @@ internal static class CheckCommand
         {
             Endpoints = [endpoint],
             IsLogging = false,
-            Tls = new TlsFiles(certificate, key, authority ?? "", ServerName: "", IsInsecureTransport: false, SkipsVerification: true),
+            Tls = new TlsFiles(certificate, key, authority ?? "", ServerName: "", IsInsecureTransport: false, SkipsVerification: true)
+            {
+                KeyPasswordFile = invocation.Globals.Text("key-password-file"),
+            },
         };
         using EtcdClient client = await settings.ConnectAsync(invocation.Terminal, cancellation);
         try

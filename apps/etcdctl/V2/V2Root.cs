@@ -22,6 +22,7 @@ internal static class V2Root
             Flag.Text("endpoints", "", "a comma-delimited list of machine addresses in the cluster (default: \"http://127.0.0.1:2379,http://127.0.0.1:4001\")"),
             Flag.Text("cert-file", "", "identify HTTPS client using this SSL certificate file"),
             Flag.Text("key-file", "", "identify HTTPS client using this SSL key file"),
+            Flag.Text("key-password-file", "", "file with the passwords of encrypted key files, one on each line"),
             Flag.Text("ca-file", "", "verify certificates of HTTPS-enabled servers using this CA bundle"),
             Flag.Text("username", "", "provide username[:password] and prompt if password is not supplied.").AlsoCalled("u"),
             Flag.Duration("timeout", TimeSpan.FromSeconds(2), "connection timeout per request"),

@@ -41,6 +41,9 @@ public sealed record AuditOptions
 
     /// <summary>Empty: the member makes a key and keeps it in its data directory.</summary>
     public string SigningKeyFile { get; set; } = "";
+
+    /// <summary>Has the password of <see cref="SigningKeyFile"/>, if that is encrypted.</summary>
+    public string KeyPasswordFile { get; set; } = "";
 }
 
 /// <summary>The member whose audit log it is.</summary>

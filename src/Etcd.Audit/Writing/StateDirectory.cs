@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using System.Text;
 using Etcd.Audit.Format;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Audit.Writing;
@@ -18,7 +20,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
 
     /// <param name="given">The operator's key file; empty for the member's own, which is made if it is missing.</param>
     /// <exception cref="AuditException">The file holds no such key.</exception>
-    public SigningKey OpenKey(string given)
+    public SigningKey OpenKey(string given, string passwordFile)
     {
         string path = KeyPath(folder, given);
         if (given.Length == 0 && !HasKey)
@@ -28,8 +30,15 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
             : "delete it to start a new chain";
         if (!files.FileExists(path))
             throw new AuditException($"the audit signing key {path} does not exist", fix);
-        return SigningKey.FromPem(TextFile.DecodePem(Read(path)))
-            ?? throw new AuditException($"the audit signing key {path} is not an Ed25519 private key in PEM without a password", fix);
+        try
+        {
+            return SigningKey.FromPem(new KeyDecryptor(path, passwordFile).Decrypt(TextFile.DecodePem(Read(path))))
+                ?? throw new AuditException($"the audit signing key {path} is not an Ed25519 private key in PEM", fix);
+        }
+        catch (CryptographicException locked)
+        {
+            throw new AuditException($"cannot use the audit signing key {path}", $"it {locked.Message}");
+        }
     }
 
     /// <returns>Null before the first.</returns>

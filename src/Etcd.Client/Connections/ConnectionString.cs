@@ -7,6 +7,7 @@ internal static class ConnectionString
 {
     private const string Scheme = "etcd://";
     private const string Authority = "ca", Certificate = "cert", Key = "key", Tls = "tls", RequestTimeout = "timeout";
+    private const string KeyPasswordFile = "key-password-file";
 
     /// <inheritdoc cref="EtcdClientOptions.Parse"/>
     public static EtcdClientOptions Parse(string text)
@@ -22,11 +23,13 @@ internal static class ConnectionString
             Endpoints = parts[0][(at + 1)..].TrimEnd('/').Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
             Credentials = at < 0 ? null : CredentialsOf(parts[0][..at]),
             RequestTimeout = settings.TryGetValue(RequestTimeout, out string? timeout) ? DurationOf(timeout) : null,
+            KeyPasswordFile = settings.GetValueOrDefault(KeyPasswordFile),
         };
         // A slip here must not send a password in clear text.
         if (settings.GetValueOrDefault(Tls) is not (null or "true" or "false"))
             throw new FormatException($"{Tls}={settings[Tls]}: write {Tls}=true or {Tls}=false");
-        bool usesTls = settings.ContainsKey(Authority) || settings.ContainsKey(Certificate) || settings.ContainsKey(Key) || settings.GetValueOrDefault(Tls) == "true";
+        bool usesTls = new[] { Authority, Certificate, Key, KeyPasswordFile }.Any(settings.ContainsKey)
+            || settings.GetValueOrDefault(Tls) == "true";
         return usesTls
             ? options.WithTls(settings.GetValueOrDefault(Authority), settings.GetValueOrDefault(Certificate), settings.GetValueOrDefault(Key))
             : options;
@@ -38,8 +41,12 @@ internal static class ConnectionString
         foreach (string setting in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             string[] pair = setting.Split('=', 2);
-            if (pair is not [Authority or Certificate or Key or Tls or RequestTimeout, var value])
-                throw new FormatException($"\"{pair[0]}\" is not a setting of a connection string; there are {Authority}, {Certificate}, {Key}, {Tls} and {RequestTimeout}, each with a value");
+            if (pair is not [Authority or Certificate or Key or KeyPasswordFile or Tls or RequestTimeout, var value])
+            {
+                throw new FormatException(
+                    $"\"{pair[0]}\" is not a setting of a connection string; there are {Authority}, {Certificate}, {Key}, "
+                    + $"{KeyPasswordFile}, {Tls} and {RequestTimeout}, each with a value");
+            }
             settings[pair[0]] = Uri.UnescapeDataString(value);
         }
         return settings;

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
+using Etcd.Cryptography.EncryptedKeys;
 
 namespace Etcd.Client.Connections;
 
@@ -10,15 +11,17 @@ namespace Etcd.Client.Connections;
 internal sealed class TlsFiles
 {
     private readonly string?[] _files;
+    private readonly KeyDecryptor _decryptor;
     private readonly Lock _lock = new();
     private byte[][] _read;
     private SslClientAuthenticationOptions _current;
 
     /// <inheritdoc cref="EtcdClientOptions.WithTls"/>
-    public TlsFiles(string? authorityFile, string? certificateFile, string? keyFile)
+    public TlsFiles(string? authorityFile, string? certificateFile, string? keyFile, string? keyPasswordFile)
     {
+        _decryptor = new KeyDecryptor(keyFile ?? "", keyPasswordFile, $"KeyPasswordFile or {KeyDecryptor.Flag}");
         _files = [authorityFile, certificateFile, keyFile];
-        _current = TlsSettings.FromFiles(authorityFile, certificateFile, keyFile);
+        _current = TlsSettings.FromFiles(authorityFile, certificateFile, keyFile, _decryptor);
         _read = ReadAll();
         Settings = new SslClientAuthenticationOptions
         {
@@ -45,7 +48,7 @@ internal sealed class TlsFiles
                 byte[][] present = ReadAll();
                 if (!present.Zip(_read).All(static pair => pair.First.AsSpan().SequenceEqual(pair.Second)))
                 {
-                    Volatile.Write(ref _current, TlsSettings.FromFiles(_files[0], _files[1], _files[2]));
+                    Volatile.Write(ref _current, TlsSettings.FromFiles(_files[0], _files[1], _files[2], _decryptor));
                     _read = present;
                 }
             }

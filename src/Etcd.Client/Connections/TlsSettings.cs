@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Client.Connections;
@@ -10,10 +11,12 @@ namespace Etcd.Client.Connections;
 internal static class TlsSettings
 {
     /// <summary>Trusts the authorities of this machine.</summary>
-    public static SslClientAuthenticationOptions Default() => FromFiles(authorityFile: null, certificateFile: null, keyFile: null);
+    public static SslClientAuthenticationOptions Default() =>
+        FromFiles(authorityFile: null, certificateFile: null, keyFile: null, decryptor: null);
 
     /// <inheritdoc cref="EtcdClientOptions.WithTls"/>
-    public static SslClientAuthenticationOptions FromFiles(string? authorityFile, string? certificateFile, string? keyFile)
+    public static SslClientAuthenticationOptions FromFiles(
+        string? authorityFile, string? certificateFile, string? keyFile, KeyDecryptor? decryptor)
     {
         if ((certificateFile is null) != (keyFile is null))
             throw new ArgumentException("A certificate needs a key, and a key needs a certificate.", certificateFile is null ? nameof(certificateFile) : nameof(keyFile));
@@ -27,10 +30,22 @@ internal static class TlsSettings
         if (certificateFile is not null)
         {
             X509Certificate2Collection chain = ReadCertificates(certificateFile);
-            tls.ClientCertificateContext = OwnCertificate.FromPem(Read(certificateFile), Read(keyFile!));
+            tls.ClientCertificateContext = OwnCertificate.FromPem(Read(certificateFile), ReadKey(keyFile!, decryptor!));
             WeakIdentity.Allow(tls, chain);
         }
         return tls;
+    }
+
+    private static string ReadKey(string file, KeyDecryptor decryptor)
+    {
+        try
+        {
+            return decryptor.Decrypt(Read(file));
+        }
+        catch (CryptographicException locked)
+        {
+            throw new CryptographicException($"{file} {locked.Message}");
+        }
     }
 
     private static X509Certificate2Collection ReadCertificates(string file)

@@ -36,6 +36,9 @@ public sealed class DiscoverySettings
 
     public string KeyFile { get; set; } = "";
 
+    /// <summary>Has the password of <see cref="KeyFile"/>, if that is encrypted.</summary>
+    internal string KeyPasswordFile { get; set; } = "";
+
     public string TrustedCaFile { get; set; } = "";
 
     public string User { get; set; } = "";

@@ -1,5 +1,6 @@
 using Etcd.Api;
 using Etcd.Console;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Pods;
@@ -307,6 +308,14 @@ public sealed class ServerOptions
     /// <summary>Of the config file, for the bucket and for Vault.</summary>
     internal IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
 
+    /// <summary>File with the passwords of encrypted private keys, one on each line: for TLS, tokens and the audit log.</summary>
+    public string KeyPasswordFile
+    {
+        get => Member.KeyPasswordFile;
+        set => Member.KeyPasswordFile = Member.Audit.KeyPasswordFile = Discovery.KeyPasswordFile =
+            ClientTls.Settings.KeyPasswordFile = PeerTls.Settings.KeyPasswordFile = value;
+    }
+
     /// <summary>Flags with which <c>etcdctl</c> reaches this server.</summary>
     internal string ClientToolFlags
     {
@@ -316,7 +325,8 @@ public sealed class ServerOptions
             if (CaDir.Length > 0 && new ClusterLayout(Path.Combine(CaDir, "..")) is var layout && File.Exists(layout.Client.Key))
                 return $"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}";
             string trust = ClientTls.TrustedCaFile.Length > 0 ? $"--cacert={ClientTls.TrustedCaFile}" : "--insecure-skip-tls-verify";
-            return ClientTls.ClientCertAuth ? $"{trust} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}" : trust;
+            string passwords = KeyPasswordFile.Length > 0 ? $" --key-password-file={SystemdCredential.Expand(KeyPasswordFile)}" : "";
+            return ClientTls.ClientCertAuth ? $"{trust} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}{passwords}" : trust;
         }
     }
 

@@ -115,6 +115,7 @@ internal static class DiscoverySetup
                 {
                     ClientCertFile = flags.CertFile,
                     ClientKeyFile = flags.KeyFile,
+                    KeyPasswordFile = flags.KeyPasswordFile,
                     TrustedCaFile = flags.TrustedCaFile,
                     IsSelfSigned = flags.SkipsTlsVerification, // What proves nothing is not verified.
                 },

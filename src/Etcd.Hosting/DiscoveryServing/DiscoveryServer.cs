@@ -32,9 +32,16 @@ public sealed class DiscoveryServer : IRunningServer
         ListenSockets sockets = ReservedListeners.Take(isShared: false, ("--addr", [options.Listen]));
         var registry = new MetricRegistry();
         ProcessMetrics.Register(registry);
-        TlsPolicy own = TransportPolicies.LoadOne(new TlsSettings { CertFile = options.CertFile, KeyFile = options.KeyFile }, log);
+        var tls = new TlsSettings { KeyPasswordFile = options.KeyPasswordFile };
+        TlsPolicy own = TransportPolicies.LoadOne(tls with { CertFile = options.CertFile, KeyFile = options.KeyFile }, log);
         TlsPolicy backing = TransportPolicies.LoadOne(
-            new TlsSettings { ClientCertFile = options.BackingCertFile, ClientKeyFile = options.BackingKeyFile, TrustedCaFile = options.BackingCaFile }, log);
+            tls with
+            {
+                ClientCertFile = options.BackingCertFile,
+                ClientKeyFile = options.BackingKeyFile,
+                TrustedCaFile = options.BackingCaFile,
+            },
+            log);
         var dialer = new UpstreamDialer(s_dialLimit, s_writeLimit, TimeSpan.Zero, async (stream, host, token) => await backing.DialAsync(stream, host, [], token));
         HttpMessageInvoker client = dialer.Create();
         var settings = new DiscoveryOptions { Backing = options.Backing, Prefix = options.Prefix, TokenTtl = options.TokenTtl };

@@ -25,6 +25,8 @@ public sealed class DiscoveryServerOptions
             Serve HTTPS with this pair.
           --etcd-cacert '', --etcd-cert '', --etcd-key ''
             CA of the etcd that keeps the tokens, and the pair to show it.
+          --key-password-file ''
+            File with the passwords of encrypted keys, one on each line.
 
         The variables DISC_ADDR, DISC_ETCD and DISC_HOST stand for the first three.
 
@@ -51,6 +53,8 @@ public sealed class DiscoveryServerOptions
     public string BackingCertFile { get; private set; } = "";
 
     public string BackingKeyFile { get; private set; } = "";
+
+    internal string KeyPasswordFile { get; private set; } = "";
 
     /// <returns>Null if all is well; else the text to print: the help that was asked for, or a refusal.</returns>
     public string? Read(IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, out bool isHelp)
@@ -90,6 +94,7 @@ public sealed class DiscoveryServerOptions
             Text("token-ttl", '\0', text => GoDuration.TryParse(text, out TimeSpan ttl) && ttl >= TimeSpan.Zero ? Put(() => TokenTtl = ttl) : "parse error"),
             Text("cert-file", '\0', text => Put(() => CertFile = text)),
             Text("key-file", '\0', text => Put(() => KeyFile = text)),
+            Text("key-password-file", '\0', text => Put(() => KeyPasswordFile = text)),
             Text("etcd-cacert", '\0', text => Put(() => BackingCaFile = text)),
             Text("etcd-cert", '\0', text => Put(() => BackingCertFile = text)),
             Text("etcd-key", '\0', text => Put(() => BackingKeyFile = text)));

@@ -42,6 +42,8 @@ public sealed class GrpcProxySettings
 
         Text("cert-file", "", "identify secure connections to the proxy using this TLS certificate file", static (o, v) => o.ListenCert = v),
         Text("key-file", "", "identify secure connections to the proxy using this TLS key file", static (o, v) => o.ListenKey = v),
+        Text("key-password-file", "", "file with the passwords of encrypted keys, one on each line",
+            static (o, v) => o.KeyPasswordFile = v),
         Text("trusted-ca-file", "", "verify certificates of TLS-enabled secure proxy using this CA bundle", static (o, v) => o.ListenCa = v),
         Text("client-crl-file", "", "proxy client certificate revocation list file.", static (o, v) => o.ListenCrl = v),
         Bool("auto-tls", "proxy TLS using generated certificates", static (o, v) => o.AutoTls = v),
@@ -107,6 +109,8 @@ public sealed class GrpcProxySettings
     public string ListenCert { get; private set; } = "";
 
     public string ListenKey { get; private set; } = "";
+
+    internal string KeyPasswordFile { get; private set; } = "";
 
     /// <summary>Given, clients must show a certificate of it.</summary>
     public string ListenCa { get; private set; } = "";

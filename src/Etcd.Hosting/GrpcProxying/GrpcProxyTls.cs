@@ -21,9 +21,15 @@ internal sealed class GrpcProxyTls : IDisposable
         if (Clients.Settings.HasCertificate)
             log.Info("gRPC proxy server TLS", ("tls-info", Clients.Settings.ToString()));
         RefuseName(settings.Cert);
+        var towardsMembers = new TlsSettings
+        {
+            ClientCertFile = settings.Cert,
+            ClientKeyFile = settings.Key,
+            KeyPasswordFile = settings.KeyPasswordFile,
+            TrustedCaFile = settings.Discovery.TrustedCaFile,
+        };
         _members = Load(
-            new TlsSettings { ClientCertFile = settings.Cert, ClientKeyFile = settings.Key, TrustedCaFile = settings.Discovery.TrustedCaFile }, log,
-            ("--client-cert-file", "--cert"), ("--client-key-file", "--key"), ("--trusted-ca-file", "--cacert"));
+            towardsMembers, log, ("--client-cert-file", "--cert"), ("--client-key-file", "--key"), ("--trusted-ca-file", "--cacert"));
         MembersUseTls = settings.SkipsTlsVerification || settings.Cert.Length + settings.Key.Length + settings.Discovery.TrustedCaFile.Length > 0;
         Options = _members.ClientOptions();
         if (!settings.SkipsTlsVerification)
@@ -67,6 +73,7 @@ internal sealed class GrpcProxyTls : IDisposable
         {
             CertFile = settings.ListenCert,
             KeyFile = settings.ListenKey,
+            KeyPasswordFile = settings.KeyPasswordFile,
             TrustedCaFile = settings.ListenCa,
             CrlFile = settings.ListenCrl,
             CipherSuites = settings.CipherSuites,

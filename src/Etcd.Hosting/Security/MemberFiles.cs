@@ -47,6 +47,7 @@ internal static class MemberFiles
     private static IEnumerable<string> OtherSecrets(ServerOptions options) =>
     [
         .. PathsIn(options.AuthToken, "priv-key="),
+        options.KeyPasswordFile,
         .. PathsIn(options.EncryptionKey, "file:"),
         // What opens a key in Vault or in a token.
         .. options.EncryptionKey.Split(',', '?', '&').Select(static part => part.Split('=', 2))

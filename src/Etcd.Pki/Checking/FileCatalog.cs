@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -15,11 +17,13 @@ internal sealed class FileCatalog
     private const int MostFiles = 1000;
 
     private readonly EtcdRole? _givenRole;
+    private readonly string? _passwordFile;
     private readonly List<Finding> _findings;
 
-    public FileCatalog(IEnumerable<string> paths, EtcdRole? givenRole, List<Finding> findings)
+    public FileCatalog(IEnumerable<string> paths, EtcdRole? givenRole, string? passwordFile, List<Finding> findings)
     {
         _givenRole = givenRole;
+        _passwordFile = passwordFile;
         _findings = findings;
         foreach (string path in paths)
         {
@@ -88,14 +92,17 @@ internal sealed class FileCatalog
     {
         try
         {
-            Keys.Add(new KeyFile(path, PrivateKeyReader.Read(text)));
+            Keys.Add(new KeyFile(path, PrivateKeyReader.Read(new KeyDecryptor(path, _passwordFile).Decrypt(text))));
+        }
+        catch (CryptographicException locked)
+        {
+            _findings.Add(new Finding(
+                FindingLevel.Error, path, "is encrypted and was not opened; Go's etcd and etcdctl never open it", $"it {locked.Message}"));
         }
         catch (PkiException error)
         {
-            bool isEncrypted = text.Contains("ENCRYPTED", StringComparison.Ordinal);
-            _findings.Add(isEncrypted
-                ? new Finding(FindingLevel.Error, path, "is encrypted; etcd and etcdctl cannot ask for its password and will not start", $"openssl pkey -in {path} -out {PlainName(path)} && chmod 600 {PlainName(path)}")
-                : new Finding(FindingLevel.Error, path, $"has a private key that cannot be used: {error.Message}", error.Cure ?? ""));
+            _findings.Add(
+                new Finding(FindingLevel.Error, path, $"has a private key that cannot be used: {error.Message}", error.Cure ?? ""));
         }
         CheckMode(path);
     }
@@ -108,9 +115,6 @@ internal sealed class FileCatalog
         if ((File.GetUnixFileMode(path) & Others) != UnixFileMode.None)
             _findings.Add(new Finding(FindingLevel.Warning, path, "is a private key that every user of this machine can read", $"chmod 600 {path}"));
     }
-
-    private static string PlainName(string path) =>
-        Path.Combine(Path.GetDirectoryName(path) ?? "", Path.GetFileNameWithoutExtension(path) + "-plain" + Path.GetExtension(path));
 
     // The words that the documents and our own set-up use in file names.
     private static EtcdRole? GuessRole(string path)

@@ -10,6 +10,9 @@ public sealed record CheckRequest
     /// <summary>Certificates, keys and CAs in any order.</summary>
     public IReadOnlyList<string> Files { get; init; } = [];
 
+    /// <summary>Has the passwords of encrypted keys, one on each line; null for none.</summary>
+    public string? KeyPasswordFile { get; init; }
+
     /// <summary>What all the leaf certificates are for; null to go by their file names.</summary>
     public EtcdRole? Role { get; init; }
 
@@ -34,7 +37,7 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
     public async Task<IReadOnlyList<Finding>> RunAsync(CheckRequest request, CancellationToken cancellation)
     {
         var findings = new List<Finding>();
-        var catalog = new FileCatalog(request.Files, request.Role, findings);
+        var catalog = new FileCatalog(request.Files, request.Role, request.KeyPasswordFile, findings);
         try
         {
             X509Certificate2[] authorities = [.. catalog.Authorities.SelectMany(static file => file.Certificates)];

@@ -86,9 +86,11 @@ internal sealed class PairIssuer : IDisposable
     {
         if (File.Exists(path.Key) && !isReplaced)
         {
+            string text = InputFile.ReadText(path.Key);
+            PrivateKeyReader.RequirePlain(text, path.Key);
             try
             {
-                return PrivateKeyReader.Read(InputFile.ReadText(path.Key));
+                return PrivateKeyReader.Read(text);
             }
             catch (PkiException error)
             {

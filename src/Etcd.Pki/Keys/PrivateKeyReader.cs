@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using System.Text;
 using Etcd.Cryptography;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Pem;
 
@@ -26,7 +28,7 @@ public static class PrivateKeyReader
                 throw NeedsPassword();
             return ReadDer(LegacyPemCipher.Decrypt(block, password));
         }
-        if (block.Label == "ENCRYPTED PRIVATE KEY")
+        if (block.Label == EncryptedPkcs8.PemLabel)
             return ReadEncryptedPkcs8(block.Bytes, password);
         return ReadDer(block.Bytes);
     }
@@ -44,33 +46,24 @@ public static class PrivateKeyReader
             ?? throw ParseFailed("only RSA, ECDSA (P-256, P-384, P-521) and Ed25519 keys in PKCS#1, PKCS#8 or SEC 1 form can be read");
     }
 
+    /// <summary>For the commands that keep a folder of keys. Their advice for a damaged key would lose an encrypted one.</summary>
+    internal static void RequirePlain(string pem, string path)
+    {
+        if (KeyDecryptor.IsEncrypted(pem))
+        {
+            throw new PkiException(
+                $"{path} is encrypted, and the keys in this folder must be plain",
+                "put the plain key back, and encrypt only the copy on the machine that uses it");
+        }
+    }
+
     private static PrivateKey ReadEncryptedPkcs8(ReadOnlySpan<byte> der, string? password)
     {
         // Compat: cfssl cannot read this form at all and says 2003; the cure tells why.
         if (password is null)
             throw ParseFailed("the key is encrypted (PKCS#8): give its password, or decrypt it with: openssl pkcs8 -in KEY -out PLAIN-KEY");
-        ReadOnlySpan<char> secret = password;
-        var rsa = RSA.Create();
-        try
-        {
-            rsa.ImportEncryptedPkcs8PrivateKey(secret, der, out _);
-            return new PrivateKey(rsa);
-        }
-        catch (Exception error) when (IsImportFailure(error))
-        {
-            rsa.Dispose();
-        }
-        var ec = ECDsa.Create();
-        try
-        {
-            ec.ImportEncryptedPkcs8PrivateKey(secret, der, out _);
-            return Known(ec);
-        }
-        catch (Exception error) when (IsImportFailure(error))
-        {
-            ec.Dispose();
-            throw ParseFailed("wrong password, or an encryption that this system cannot undo");
-        }
+        return ReadDer(EncryptedPkcs8.Decrypt(der, Encoding.UTF8.GetBytes(password))
+            ?? throw ParseFailed("wrong password, or an encryption that this system cannot undo"));
     }
 
     private delegate void Import<TKey>(TKey key, ReadOnlySpan<byte> der);
@@ -118,7 +111,7 @@ public static class PrivateKeyReader
 
     private static PkiException NeedsPassword() =>
         new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Encrypted)
-            .WithCure("set CFSSL_CA_PK_PASSWORD for a CA key; everything else, etcd included, needs the key unencrypted");
+            .WithCure("set CFSSL_CA_PK_PASSWORD for a CA key; any other key in this format must be decrypted first");
 
     private static PkiException ParseFailed(string cure) =>
         new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ParseFailed).WithCure(cure);

@@ -1,5 +1,9 @@
 using System.Security;
+using System.Security.Cryptography;
+using System.Text;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 
@@ -15,12 +19,16 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromMinutes(5);
 
     /// <exception cref="BootException">An option is wrong, or a key cannot be used.</exception>
-    public static JwtSettings Read(IReadOnlyDictionary<string, string> options, Logger log)
+    public static JwtSettings Read(IReadOnlyDictionary<string, string> options, string keyPasswordFile, Logger log)
     {
         (byte[] publicKey, byte[] privateKey, TimeSpan ttl, string method) = Load(options, log);
         string[] unknown = [.. options.Keys.Where(static key => !s_known.Contains(key)).Order(StringComparer.Ordinal)];
         if (unknown.Length > 0)
             log.Warn("unknown JWT options", ("keys", unknown));
+        string pem = TextFile.DecodePem(privateKey);
+        // The secret of an HMAC is the file's bytes, whatever they look like.
+        if (!method.StartsWith("HS", StringComparison.Ordinal) && KeyDecryptor.IsEncrypted(pem))
+            privateKey = Decrypt(pem, options[PrivateKeyOption], keyPasswordFile);
         JwtKey key = JwtKey.Open(method, publicKey, privateKey);
         if (key.Warning is { } warning)
             log.Warn("problem with the keys of --auth-token", ("error", warning));
@@ -39,6 +47,18 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         WarnIfOthersCanRead(options.GetValueOrDefault(PrivateKeyOption), log);
         string method = options.GetValueOrDefault(SignMethodOption) ?? "";
         return JwtKey.IsMethod(method) ? (publicKey, privateKey, ttl, method) : throw Problem(log, "auth: invalid auth signature method");
+    }
+
+    private static byte[] Decrypt(string pem, string path, string passwordFile)
+    {
+        try
+        {
+            return Encoding.ASCII.GetBytes(new KeyDecryptor(path, passwordFile).Decrypt(pem));
+        }
+        catch (CryptographicException locked)
+        {
+            throw TokenProvider.Refuse($"--auth-token jwt: {PrivateKeyOption}={path} {locked.Message}");
+        }
     }
 
     private static BootException Problem(Logger log, string problem)

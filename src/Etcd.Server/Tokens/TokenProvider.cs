@@ -13,7 +13,9 @@ internal abstract class TokenProvider : IAuthTokens
     /// <param name="simpleTtl">Idle time that ends a simple token.</param>
     /// <param name="maxSimpleBytes">Memory of all simple tokens.</param>
     /// <exception cref="BootException">The options make no sense, or a key cannot be used.</exception>
-    public static TokenProvider Open(string specification, TimeSpan simpleTtl, TimeProvider clock, Logger log, long maxSimpleBytes = long.MaxValue)
+    public static TokenProvider Open(
+        string specification, TimeSpan simpleTtl, TimeProvider clock, Logger log, long maxSimpleBytes = long.MaxValue,
+        string keyPasswordFile = "")
     {
         if (specification.Length == 0)
             return new NoTokens();
@@ -24,7 +26,7 @@ internal abstract class TokenProvider : IAuthTokens
                 log.Warn("simple token is not cryptographically signed");
                 return new SimpleTokens(clock, simpleTtl, maxSimpleBytes);
             case "jwt":
-                return JwtSettings.Read(options, log).Open(clock, log);
+                return JwtSettings.Read(options, keyPasswordFile, log).Open(clock, log);
             default:
                 log.Warn("unknown token type", ("type", type), ("error", InvalidOptions));
                 throw Refuse($"--auth-token: token type \"{type}\" is none of simple, jwt");

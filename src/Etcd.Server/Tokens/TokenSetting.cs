@@ -6,9 +6,9 @@ namespace Etcd.Server.Tokens;
 public static class TokenSetting
 {
     /// <summary>Throws and logs what a start would. The default is passed over, because every start warns of it.</summary>
-    public static void Check(string specification, Logger log)
+    public static void Check(string specification, string keyPasswordFile, Logger log)
     {
         if (specification != "simple")
-            TokenProvider.Open(specification, TimeSpan.FromMinutes(1), TimeProvider.System, log);
+            TokenProvider.Open(specification, TimeSpan.FromMinutes(1), TimeProvider.System, log, keyPasswordFile: keyPasswordFile);
     }
 }

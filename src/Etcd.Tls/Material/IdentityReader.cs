@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -24,10 +26,13 @@ internal enum OwnUse
 /// <param name="certFile">The certificate's file and the flag that named it.</param>
 /// <param name="keyFile">The key's file and the flag that named it.</param>
 /// <param name="use">What the other side will demand of it.</param>
-internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null)
+internal sealed class IdentityReader(
+    NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null, string passwordFile = "")
 {
     private const string WrongUsage = "x509: certificate specifies an incompatible key usage";
+    private const string UnreadableKey = "tls: failed to parse private key";
 
+    private readonly KeyDecryptor _decryptor = new(keyFile.Path, passwordFile);
     private X509Certificate2? _inUse;
 
     /// <exception cref="TlsConfigException">The files are not a usable pair.</exception>
@@ -35,7 +40,8 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
     {
         var warnings = new List<TlsConfigException>();
         List<X509Certificate2> chain = ReadChain(warnings);
-        using PrivateKey key = ReadKey();
+        string keyPem = keyFile.ReadText();
+        using PrivateKey key = ReadKey(keyPem);
         X509Certificate2 leaf = chain[0];
         if (!key.Matches(leaf.PublicKey))
             throw Mismatch(key, leaf);
@@ -45,6 +51,8 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
         var identity = new Identity(leaf, [.. chain.Skip(1)], key);
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
+        if (passwordFile.Length > 0 && !KeyDecryptor.IsEncrypted(keyPem))
+            log?.Warn($"--{KeyDecryptor.Flag} is set, but this key is not encrypted", ("path", keyFile.Path));
         _inUse = leaf;
         return identity;
     }
@@ -83,9 +91,8 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
         return chain;
     }
 
-    private PrivateKey ReadKey()
+    private PrivateKey ReadKey(string text)
     {
-        string text = keyFile.ReadText();
         string[] labels = [.. PemBlock.ReadAll(text).Select(static block => block.Label)];
         if (labels.Length == 0)
             throw keyFile.Refuse("tls: failed to find any PEM data in key input", "must begin with -----BEGIN … PRIVATE KEY-----");
@@ -99,16 +106,15 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
         }
         try
         {
-            return PrivateKeyReader.Read(text);
+            return PrivateKeyReader.Read(_decryptor.Decrypt(text));
+        }
+        catch (CryptographicException locked)
+        {
+            throw keyFile.Refuse(UnreadableKey, locked.Message);
         }
         catch (PkiException broken)
         {
-            bool isEncrypted = text.Contains("ENCRYPTED", StringComparison.Ordinal);
-            throw keyFile.Refuse(
-                "tls: failed to parse private key",
-                isEncrypted
-                    ? $"is encrypted, and etcd cannot ask for its password: openssl pkey -in {keyFile.Path} -out PLAIN-KEY, then protect that file with chmod 600"
-                    : broken.Cure ?? broken.Message);
+            throw keyFile.Refuse(UnreadableKey, broken.Cure ?? broken.Message);
         }
     }
 

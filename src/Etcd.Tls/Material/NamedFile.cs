@@ -25,13 +25,7 @@ internal readonly record struct NamedFile(string Path, string Flag)
     /// <inheritdoc cref="ReadBytes"/>
     public string ReadText() => TextFile.DecodePem(ReadBytes());
 
-    private string WhyClosed()
-    {
-        if (AccessProblem.FindForReading(Path) is not { } problem)
-            return "";
-        string cure = problem.IsClosedFolder ? $"chmod o+x {problem.Path}" : $"chown {problem.User} {problem.Path}";
-        return $": {problem.Reason}; {cure}";
-    }
+    private string WhyClosed() => AccessProblem.FindForReading(Path) is { } problem ? $": {problem.Reason}; {problem.ReadingFix}" : "";
 
     /// <param name="message">etcd's text.</param>
     /// <param name="rest">Continues a sentence that begins with the flag and the file.</param>

@@ -29,7 +29,7 @@ public sealed class SharedSettingsTests
         "enable-distributed-tracing", "distributed-tracing-address", "distributed-tracing-service-name",
         "distributed-tracing-instance-id", "distributed-tracing-sampling-rate", "experimental-enable-v2v3", "proxy", "proxy-failure-wait",
         "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout", "force-new-cluster",
-        "unsafe-no-fsync",
+        "unsafe-no-fsync", "key-password-file",
     ];
 
     [Fact]

@@ -163,12 +163,12 @@ public sealed class PkiCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Check_EncryptedKey_SaysThatEtcdCannotAsk()
+    public async Task Check_EncryptedKey_AsksForItsPassword()
     {
         Issue("server", ["10.0.0.1"], "server auth", "client auth");
         using PrivateKey key = PrivateKeyReader.Read(Read("server-key.pem"));
         Write("server-key.pem", key.Key.ExportEncryptedPkcs8PrivateKeyPem("x", new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)));
-        AssertError(await CheckAsync(), "server-key.pem", "is encrypted", "openssl pkey");
+        AssertError(await CheckAsync(), "server-key.pem", "is encrypted", "--key-password-file");
     }
 
     [Fact]

@@ -122,6 +122,21 @@ public sealed class ClusterSetupTests : IDisposable
     }
 
     [Fact]
+    public void EncryptedKey_IsKept_AndNotCalledDamaged()
+    {
+        ClusterPlan plan = Plan("a=10.0.0.1");
+        Apply(plan);
+        using var pki = new TestPki();
+        string path = _folder.Combine("client/client-key.pem"), encrypted = File.ReadAllText(pki.Encrypt(pki.Issue(), "secret").Key);
+        File.WriteAllText(path, encrypted);
+
+        Assert.All<Action>(
+            [() => Apply(plan), () => Pki.Managed.ManagedFiles.Real.ReadOrCreateKey(path).Dispose()],
+            static read => Assert.Contains("is encrypted", Assert.Throws<PkiException>(read).Message, StringComparison.Ordinal));
+        Assert.Equal(encrypted, File.ReadAllText(path));
+    }
+
+    [Fact]
     public void Apply_EditedFile_IsKeptUnlessForced()
     {
         ClusterPlan plan = Plan("a=10.0.0.1");

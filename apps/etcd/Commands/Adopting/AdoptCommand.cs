@@ -92,6 +92,12 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     private void CheckSettings()
     {
         MemberPlan.CheckName(_options.Name);
+        if (_options.KeyPasswordFile.Length > 0)
+        {
+            throw new BootException(
+                $"{_options.Name} has --key-password-file, and a managed member stores its keys unencrypted",
+                "if you accept that, first decrypt the keys with `openssl pkey`, and remove the flag");
+        }
         foreach (TransportSecurity side in new[] { _options.ClientTls, _options.PeerTls })
         {
             if (side.CertFile.Length == 0 || side.TrustedCaFile.Length == 0)

@@ -33,6 +33,7 @@ internal sealed class MemberClient : IDisposable
         Flag.Text("cacert", "", "verify the member with this CA (default: ETCDCTL_CACERT, or the member's trusted CA)"),
         Flag.Text("cert", "", "the client certificate (default: ETCDCTL_CERT, or the member's own)"),
         Flag.Text("key", "", "its key (default: ETCDCTL_KEY, or the member's own)"),
+        Flag.Text("key-password-file", "", "the password of that key, if it is encrypted (default: ETCDCTL_KEY_PASSWORD_FILE)"),
         Flag.Text("user", "", "NAME:PASSWORD of a user with the role root (default: ETCDCTL_USER and ETCDCTL_PASSWORD)"),
         Flag.Bool(SkipsVerification, value: false, "do not verify the member's certificate, as with --auto-tls"),
     ];
@@ -101,7 +102,7 @@ internal sealed class MemberClient : IDisposable
 
     private static EtcdClientOptions OptionsFor(string url, RunningMember member, CommandRun run)
     {
-        string? Variable(string name) => run.Terminal.Environment.GetValueOrDefault($"ETCDCTL_{name.ToUpperInvariant()}");
+        string? Variable(string name) => run.Terminal.Environment.GetValueOrDefault($"ETCDCTL_{name.ToUpperInvariant().Replace('-', '_')}");
         string? Setting(string name, string ofMember = "") =>
             new[] { run.Flags.Text(name), Variable(name), member.PathOf(ofMember) }.FirstOrDefault(static text => text?.Length > 0);
 
@@ -116,7 +117,8 @@ internal sealed class MemberClient : IDisposable
         TransportSecurity own = member.Options.ClientTls;
         if (url.Split(':')[0] is "http" or "unix" || own is { CertFile: "", AutoTls: false })
             return options;
-        options = options.WithTls(Setting("cacert", own.TrustedCaFile), Setting("cert", own.CertFile), Setting("key", own.KeyFile));
+        options = (options with { KeyPasswordFile = Setting("key-password-file") })
+            .UseTls(Setting("cacert", own.TrustedCaFile), Setting("cert", own.CertFile), Setting("key", own.KeyFile));
         if (run.Flags.IsOn(SkipsVerification))
             options.Tls!.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
         return options;

@@ -114,7 +114,8 @@ internal static class DoctorCommand
     private static string[] OwnWords(Invocation invocation)
     {
         var words = new List<string> { "etcdctl" };
-        foreach (string name in new[] { "cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "user" })
+        string[] names = ["cacert", "cert", "key", "key-password-file", "insecure-skip-tls-verify", "insecure-transport", "user"];
+        foreach (string name in names)
         {
             string variable = "ETCDCTL_" + name.Replace('-', '_').ToUpperInvariant();
             string value = name.StartsWith("insecure", StringComparison.Ordinal)

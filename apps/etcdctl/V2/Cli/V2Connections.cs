@@ -116,7 +116,10 @@ internal static class V2Connections
         string domain = Setting(run, "discovery-srv", "ETCDCTL_DISCOVERY_SRV");
         return new TlsFiles(
             Setting(run, "cert-file", "ETCDCTL_CERT_FILE"), Setting(run, "key-file", "ETCDCTL_KEY_FILE"), Setting(run, "ca-file", "ETCDCTL_CA_FILE"),
-            domain, IsInsecureTransport: false, SkipsVerification: false).Load();
+            domain, IsInsecureTransport: false, SkipsVerification: false)
+        {
+            KeyPasswordFile = Setting(run, "key-password-file", "ETCDCTL_KEY_PASSWORD_FILE"),
+        }.Load();
     }
 
     private static EtcdCredentials? CredentialsOf(V2Run run)

@@ -44,6 +44,8 @@ internal static class CertificateFlags
             return unfit;
         if (options.OtherNames.FirstOrDefault(static host => !IsHost(host)) is { } wrong)
             return $"--other-names: \"{wrong}\" is not an IP address or a host name; write it without a scheme or a port";
+        if (options.KeyPasswordFile.Length > 0)
+            return "--key-password-file does not protect a managed member, which stores its own keys and the CAs' unencrypted: remove it";
         if (!options.ClientTls.ReloadsTrustedCa)
             return "--ca-dir needs --trusted-ca-reload: without it a rotation of the CAs would cut this member off";
         return CheckFiles(options.ClientTls) ?? CheckFiles(options.PeerTls)

@@ -32,6 +32,9 @@ internal static class SecurityFlags
         Bool("peer-auto-tls", Security, false, "Peer TLS using self-generated certificates if --peer-key-file and --peer-cert-file are not provided.", static (o, v) => o.PeerTls.AutoTls = v),
         Bool("peer-skip-client-san-verification", Security, false, "Skip verification of SAN field in client certificate for peer connections.", static (o, v) => o.PeerTls.SkipsClientSanVerification = v) with { Since = "3.6" },
 
+        Text(
+            "key-password-file", Security, "", "File with the passwords of encrypted private keys (PKCS#8), one on each line.",
+            static (o, v) => o.KeyPasswordFile = v) with { Since = Setting.OnlyHere },
         Integer("self-signed-cert-validity", Security, 1, "The validity period of the client and peer certificates that are automatically generated, in years.", static (o, v) => o.SelfSignedCertValidity = v) with { Since = "3.5" },
         Bool(
             "self-signed-cert-renewal", Security, true,

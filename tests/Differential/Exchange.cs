@@ -28,6 +28,9 @@ internal sealed record Exchange(Call Call, Response Ours, Version Release, Obser
         || Has<RangeRequest>(static one => IsReversed(one.Key, one.RangeEnd))
         || Has<DeleteRangeRequest>(static one => IsReversed(one.Key, one.RangeEnd));
 
+    public bool ReadsCompactedAndFuture => Has<RangeRequest>(one => one.Revision != 0 && one.Revision < State.Known.Compacted)
+        && Has<RangeRequest>(one => one.Revision > State.Known.Revision);
+
     public bool Writes => Has<IMessage>(static part => part is PutRequest or DeleteRangeRequest);
 
     /// <summary>Whether some part of the request is such a message.</summary>

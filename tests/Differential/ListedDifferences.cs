@@ -66,6 +66,8 @@ internal static class ListedDifferences
             && (e.Ours.Is(EtcdError.NoSpace, EtcdError.Corrupt) || go.Is(EtcdError.NoSpace, EtcdError.Corrupt))),
         ("a request with several faults", static (e, go) => e.IsBefore(7) && go.Is(EtcdError.KeyNotFound, EtcdError.LeaseNotFound)
             && e.Ours.Is(EtcdError.LeaseNotFound, EtcdError.Compacted, EtcdError.FutureRevision)),
+        ("a request with several faults", static (e, go) => e is { IsNested: true, Writes: true, ReadsCompactedAndFuture: true }
+            && e.IsBefore(7) && new[] { e.Ours, go }.All(static one => one.Is(EtcdError.Compacted, EtcdError.FutureRevision))),
     ];
 
     /// <summary>Parts of responses that differ. Each row removes its own from a message.</summary>

@@ -87,7 +87,7 @@ internal sealed class PairIssuer : IDisposable
         if (File.Exists(path.Key) && !isReplaced)
         {
             string text = InputFile.ReadText(path.Key);
-            PrivateKeyReader.RequirePlain(text, path.Key);
+            PlainKey.Require(text, path.Key);
             try
             {
                 return PrivateKeyReader.Read(text);

@@ -46,17 +46,6 @@ public static class PrivateKeyReader
             ?? throw ParseFailed("only RSA, ECDSA (P-256, P-384, P-521) and Ed25519 keys in PKCS#1, PKCS#8 or SEC 1 form can be read");
     }
 
-    /// <summary>For the commands that keep a folder of keys. Their advice for a damaged key would lose an encrypted one.</summary>
-    internal static void RequirePlain(string pem, string path)
-    {
-        if (KeyDecryptor.IsEncrypted(pem))
-        {
-            throw new PkiException(
-                $"{path} is encrypted, and the keys in this folder must be plain",
-                "put the plain key back, and encrypt only the copy on the machine that uses it");
-        }
-    }
-
     private static PrivateKey ReadEncryptedPkcs8(ReadOnlySpan<byte> der, string? password)
     {
         // Compat: cfssl cannot read this form at all and says 2003; the cure tells why.

@@ -60,7 +60,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         if (!Exists(path))
             CreateKey(path);
         string text = ReadText(path);
-        PrivateKeyReader.RequirePlain(text, path);
+        PlainKey.Require(text, path);
         try
         {
             return PrivateKeyReader.Read(text);

@@ -1,3 +1,5 @@
+using Etcd.Bolt;
+using Etcd.Foundation.Files;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 
@@ -24,6 +26,30 @@ public sealed class DoctorTests
             Assert.Matches("healthy|runs etcd", report);
             Assert.DoesNotMatch("(same|different) data", report);
         }
+    }
+
+    /// <summary>No hash covers leases, and the keys differ only once the lease ends.</summary>
+    [Theory]
+    [MemberData(nameof(DisputeTests.Programs), MemberType = typeof(DisputeTests))]
+    public void Lease_ThatOneMemberLacks_IsReported(string program)
+    {
+        string go = GoProgram.Find(program).Path;
+        using var cluster = new ProcessCluster([go, go, EtcdProgram.Ours]);
+        EtcdProcess odd = cluster.Members[0];
+        string lease = odd.Ctl.Run("lease", "grant", "900").Split(' ')[1];
+        odd.Ctl.Run("put", "a", "1", $"--lease={lease}");
+        odd.Stop();
+        using (var database = BoltDatabase.Open(RealFileSystem.Instance, Path.Combine(odd.DataDirectory, "member/snap/db")))
+        {
+            using BoltWriteTransaction writing = database.BeginWrite();
+            writing.Bucket("lease"u8).Delete(Convert.FromHexString(lease));
+            writing.Commit();
+        }
+        odd.Start();
+
+        string report = Ask(odd, "doctor");
+
+        Assert.Matches($"different data .*m1: [^;]*lacks lease {lease}.*If that of m[23] ", report.ReplaceLineEndings(" "));
     }
 
     /// <summary>A member of 3.5 puts AuthStatus into the log, and a member of 3.4 then crashes at every start.</summary>

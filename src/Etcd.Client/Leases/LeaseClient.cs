@@ -41,6 +41,10 @@ public sealed class LeaseClient : ILeaseClient
     public Task<LeaseLeasesResponse> ListAsync(CancellationToken cancellationToken = default) =>
         _connection.SendAsync(LeaseMethods.Leases, new LeaseLeasesRequest(), Calls.Repeatable, cancellationToken);
 
+    /// <summary>The leases that one member has.</summary>
+    internal Task<LeaseLeasesResponse> ListAtAsync(string endpoint, CancellationToken cancellationToken) =>
+        _connection.For(endpoint).SendAsync(LeaseMethods.Leases, new LeaseLeasesRequest(), Calls.Repeatable, cancellationToken);
+
     /// <summary>Renews a lease once, for its full time to live.</summary>
     /// <exception cref="EtcdClientException"><see cref="EtcdError.LeaseNotFound"/> if the lease does not exist.</exception>
     public async Task<LeaseKeepAliveResponse> KeepAliveOnceAsync(long leaseId, CancellationToken cancellationToken = default)

@@ -19,6 +19,10 @@ public sealed class MaintenanceClient
     public Task<AlarmResponse> AlarmListAsync(CancellationToken cancellationToken = default) =>
         _connection.SendAsync(MaintenanceMethods.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Get }, Calls.Repeatable, cancellationToken);
 
+    /// <summary>Returns when the member has applied all earlier entries. Every release lists its alarms through the log.</summary>
+    internal Task CatchUpAsync(string endpoint, CancellationToken cancellationToken) =>
+        _connection.For(endpoint).SendAsync(MaintenanceMethods.Alarm, new AlarmRequest(), Calls.Repeatable, cancellationToken);
+
     /// <summary>Clears one alarm, or all active alarms if the arguments are 0 and <see cref="AlarmType.None"/>.</summary>
     public async Task<AlarmResponse> AlarmDisarmAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken = default)
     {

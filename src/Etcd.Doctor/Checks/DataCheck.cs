@@ -20,6 +20,7 @@ internal static class DataCheck
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
         ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"
             + "; after a compaction, try again after the next write"]
+        : facts.LacksLeaseLists ? ["whether all members have the same leases: a list was rejected or took longer than --command-timeout"]
         : [];
 
     private static Finding OfAlarm(AlarmMember alarm, AlarmMember[] all, ClusterFacts facts, Cures cures)
@@ -57,7 +58,8 @@ internal static class DataCheck
 
     private static Finding Undecided(ClusterFacts facts, Cures cures)
     {
-        int Agreeing(MemberFacts member) => facts.Answering.Count(other => other.Hash is not null && other.Hash == member.Hash);
+        int Agreeing(MemberFacts member) => facts.Answering.Count(
+            other => other.Hash is not null && other.Hash == member.Hash && other.MissingLeases.SequenceEqual(member.MissingLeases));
         MemberFacts fullest = facts.Answering.MaxBy(member => (member.Revision, member.KeyCount, Agreeing(member)))!;
         string what = $"the members have different data{Contents(facts)}. Delete nothing. "
             + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file";
@@ -78,7 +80,7 @@ internal static class DataCheck
 
     public static bool Differ(ClusterFacts facts) =>
         facts.Answering.Any(static one => one.Metrics.Sum("etcd_server_differs_from_peers") > 0)
-        || facts.RevisionsDiffer
+        || facts.RevisionsDiffer || facts.Answering.Any(static one => one.MissingLeases.Count > 0)
         || facts.Answering.Select(static one => one.Hash).OfType<HashFacts>().Distinct().CountBy(static hash => hash.CompactRevision)
             .Any(static alike => alike.Value > 1);
 
@@ -97,7 +99,9 @@ internal static class DataCheck
         IEnumerable<string> lines = known.Select(one =>
             $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys"
             + (showsHash && one.Hash is { } hash ? $", hash {hash.Value}" : "")
-            + (showsAuth ? $", auth revision {one.AuthRevision}" : ""));
+            + (showsAuth ? $", auth revision {one.AuthRevision}" : "")
+            + (one.MissingLeases is [var lease, ..] ? $", lacks lease {lease:x16}" : "")
+            + (one.MissingLeases.Count > 1 ? $" and {one.MissingLeases.Count - 1} more" : ""));
         return known.Length == 0 ? "" : $" ({string.Join("; ", lines)})";
     }
 

@@ -21,6 +21,9 @@ public sealed record ClusterFacts
     /// <summary>Some member that has data gave no hash, or one of another compaction.</summary>
     public bool LacksComparableHashes { get; init; }
 
+    /// <summary>Some member gave a hash, but no list of its leases.</summary>
+    public bool LacksLeaseLists { get; init; }
+
     /// <summary>Members that have applied the same entries have different revisions or auth revisions.</summary>
     public bool RevisionsDiffer { get; init; }
 

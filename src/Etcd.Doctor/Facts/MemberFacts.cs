@@ -97,6 +97,9 @@ public sealed record MemberFacts
     /// <summary>Of its keys, at the same revision for all members; null if it was not asked or did not tell.</summary>
     public HashFacts? Hash { get; init; }
 
+    /// <summary>Leases that other members have, and this one does not.</summary>
+    public IReadOnlyList<long> MissingLeases { get; init; } = [];
+
     /// <summary>How far its clock is ahead of this machine's, to within two seconds; null if it did not tell the time.</summary>
     public TimeSpan? ClockAhead { get; init; }
 

@@ -16,7 +16,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private const int MostLeases = 100;
     private static readonly TimeSpan s_secondLook = TimeSpan.FromSeconds(1), s_diskWatch = TimeSpan.FromSeconds(3);
 
-    private string TimeoutText => $"{MemberReader.TimedOut} {limit.TotalSeconds:0} s";
+    private readonly TimedCalls _calls = new(limit);
 
     /// <summary>Finds the members that the cluster lists, and the given endpoints that are none of its client URLs.</summary>
     /// <param name="endpoints">As users write them.</param>
@@ -24,7 +24,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     public async Task<ClusterFacts> FindMembersAsync(IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
     {
         MemberFacts[] given = await Task.WhenAll(endpoints.Select(endpoint => ReadAsync(new MemberFacts { Endpoint = UrlOf(endpoint, hasTls) }, cancellationToken)));
-        (MemberListResponse? listed, string? refusal) = await TryAsync(token => client.Cluster.ListAsync(isSerializable: true, token), cancellationToken);
+        (MemberListResponse? listed, string? refusal) =
+            await _calls.TryAsync(token => client.Cluster.ListAsync(isSerializable: true, token), cancellationToken);
         MemberFacts[] members = listed is null ? given : await Task.WhenAll(listed.Members.Select(member => FindAsync(member, given, cancellationToken)));
         return new ClusterFacts
         {
@@ -60,11 +61,12 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         else if (facts.Refusal is null)
         {
-            (AlarmResponse? alarms, _) = await TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
+            (AlarmResponse? alarms, _) = await _calls.TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
             facts = facts with { Alarms = alarms is null ? AlarmsIn(facts) : [.. alarms.Alarms], OverdueLeases = await OverdueLeasesAsync(cancellationToken) };
         }
         ClusterFacts first = facts;
-        facts = await CompareAsync(facts, cancellationToken);
+        if (facts.Answering.Count() > 1)
+            facts = await ReadAllAgainAsync(await new DataSurvey(client, _calls).CompareAsync(facts, cancellationToken), cancellationToken);
         bool watchesDisk = facts.Answering.Any(DiskCheck.IsSuspect);
         if (!watchesDisk && !Revisions.MayDiffer(first, facts) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;
@@ -144,45 +146,6 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         return facts;
     }
 
-    /// <summary>Adds what shows whether the members have the same data: a hash at a revision that all have, and a second look.</summary>
-    private async Task<ClusterFacts> CompareAsync(ClusterFacts facts, CancellationToken cancellationToken)
-    {
-        MemberFacts[] comparable = [.. facts.Answering.Where(static member => member is { Revision: > 0, HasNoData: false, IsLearner: false })];
-        if (comparable.Length < 2)
-            return facts.Answering.Count() < 2 ? facts : await ReadAllAgainAsync(facts, cancellationToken);
-        long revision = comparable.Min(static member => member.Revision);
-        var (hashes, timedOut) = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
-        // Go's etcd rejects the revision of its last compaction, or responds with an older hash, but it always hashes its newest state.
-        // A member that has timed out is still reading its database, and a second call would double that load.
-        if (!AreComparable(hashes) && !timedOut && comparable.All(member => member.Revision == revision)
-            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var (newest, _) && AreComparable(newest))
-            hashes = newest;
-        facts = facts with
-        {
-            Members = [.. facts.Members.Select(member => member with { Hash = hashes.GetValueOrDefault(member.Endpoint) })],
-            LacksComparableHashes = !AreComparable(hashes),
-        };
-        return await ReadAllAgainAsync(facts, cancellationToken);
-
-        bool AreComparable(Dictionary<string, HashFacts> found) =>
-            found.Count == comparable.Length && found.Values.DistinctBy(static hash => hash.CompactRevision).Count() == 1;
-    }
-
-    /// <returns>The hashes at that revision, by endpoint, and whether a member has not responded in time.</returns>
-    private async Task<(Dictionary<string, HashFacts> Hashes, bool TimedOut)> HashAsync(
-        MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
-    {
-        var responses = await Task.WhenAll(members.Select(member =>
-            TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, asksForNewest ? 0 : revision, token), cancellationToken)));
-        Dictionary<string, HashFacts> hashes = [];
-        foreach ((MemberFacts member, (HashKVResponse? hash, _)) in members.Zip(responses))
-        {
-            if (hash is not null && (!asksForNewest || hash.Header.Revision == revision))
-                hashes[member.Endpoint] = new HashFacts(hash.Hash, hash.CompactRevision);
-        }
-        return (hashes, responses.Any(response => response.Refusal == TimeoutText));
-    }
-
     private async Task<ClusterFacts> ReadAllAgainAsync(ClusterFacts facts, CancellationToken cancellationToken) => facts with
     {
         Members = await Task.WhenAll(
@@ -221,7 +184,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return facts with { Problem = facts.Problem ?? TimeoutText };
+            return facts with { Problem = facts.Problem ?? _calls.TimeoutText };
         }
     }
 
@@ -243,11 +206,12 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
 
     private async Task<IReadOnlyList<(long LeaseId, long Seconds)>> OverdueLeasesAsync(CancellationToken cancellationToken)
     {
-        (LeaseLeasesResponse? leases, _) = await TryAsync(client.Lease.ListAsync, cancellationToken);
+        (LeaseLeasesResponse? leases, _) = await _calls.TryAsync(client.Lease.ListAsync, cancellationToken);
         var overdue = new List<(long, long)>();
         foreach (LeaseStatus lease in (leases?.Leases ?? []).Take(MostLeases))
         {
-            (LeaseTimeToLiveResponse? left, _) = await TryAsync(token => client.Lease.TimeToLiveAsync(lease.ID, withKeys: false, token), cancellationToken);
+            (LeaseTimeToLiveResponse? left, _) =
+                await _calls.TryAsync(token => client.Lease.TimeToLiveAsync(lease.ID, withKeys: false, token), cancellationToken);
             if (left is null)
                 break; // Without a leader nobody knows.
             // The leader needs a moment to end a lease; −1 with no granted time means that it is gone.
@@ -255,25 +219,6 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
                 overdue.Add((lease.ID, -left.TTL));
         }
         return overdue;
-    }
-
-    private async Task<(T? Answer, string? Refusal)> TryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
-        where T : class
-    {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(limit);
-        try
-        {
-            return (await call(patience.Token), null);
-        }
-        catch (EtcdClientException refused)
-        {
-            return (null, refused.Cause);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return (null, TimeoutText);
-        }
     }
 
     private static string UrlOf(string endpoint, bool hasTls) =>

@@ -121,6 +121,17 @@ public sealed class RehearsalTests
         member.Rehearse(0, Ok);
     }
 
+    [Fact]
+    public void EncryptedClientKey_NeedsItsPassword()
+    {
+        using var pki = new TestPki();
+        TestPair own = pki.Issue("member"), client = pki.Encrypt(pki.Issue(), "secret");
+        using var member = new RehearsedMember("3.5", "--cert-file", own.Cert, "--key-file", own.Key, "--trusted-ca-file", pki.CaFile);
+
+        member.Rehearse(1, "--key-password-file", $"--cert={client.Cert}", $"--key={client.Key}");
+        member.Rehearse(2, "replay", $"--cert={client.Cert}", $"--key={client.Key}", $"--key-password-file={pki.Write("line", "secret")}");
+    }
+
     /// <summary>A program in a container has no file on this machine either.</summary>
     [Fact]
     public void GoProgram_WithoutAFileOnThisMachine_RunsOnlyWithConsent()

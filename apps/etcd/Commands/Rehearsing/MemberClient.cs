@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Doctor.Facts;
@@ -117,8 +118,15 @@ internal sealed class MemberClient : IDisposable
         TransportSecurity own = member.Options.ClientTls;
         if (url.Split(':')[0] is "http" or "unix" || own is { CertFile: "", AutoTls: false })
             return options;
-        options = (options with { KeyPasswordFile = Setting("key-password-file") })
-            .UseTls(Setting("cacert", own.TrustedCaFile), Setting("cert", own.CertFile), Setting("key", own.KeyFile));
+        try
+        {
+            options = (options with { KeyPasswordFile = Setting("key-password-file") })
+                .UseTls(Setting("cacert", own.TrustedCaFile), Setting("cert", own.CertFile), Setting("key", own.KeyFile));
+        }
+        catch (Exception unusable) when (unusable is CryptographicException or ArgumentException)
+        {
+            throw new BootException(unusable.Message, "check --cacert, --cert, --key and --key-password-file", cause: unusable);
+        }
         if (run.Flags.IsOn(SkipsVerification))
             options.Tls!.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
         return options;

@@ -71,6 +71,8 @@ internal sealed class MixedCluster : IDisposable
 
     public async Task RestartAsync(Restart restart)
     {
+        if (restart.Side == Side.Go && _go.Release.Minor == 4)
+            await SaveGosPositionAsync();
         await SettleAsync();
         Disconnect();
         await Task.Run(() =>
@@ -112,6 +114,14 @@ internal sealed class MixedCluster : IDisposable
 
     private static bool IsFatal(string line) =>
         line.Contains("panic", StringComparison.Ordinal) || line.Contains("\"fatal\"", StringComparison.Ordinal);
+
+    /// <summary>Go's 3.4 would apply its last entries again, see <see cref="Restart34Tests"/>. A put could meet an alarm.</summary>
+    private async Task SaveGosPositionAsync()
+    {
+        await AskAsync<IMessage>(Side.Go, "RoleAdd", new AuthRoleAddRequest { Name = "restart" });
+        await AskAsync<IMessage>(Side.Go, "RoleDelete", new AuthRoleDeleteRequest { Role = "restart" });
+        (await CopyAsync(Side.Go)).Dispose(); // A snapshot commits the database.
+    }
 
     private async Task<BoltDatabase> CopyAsync(Side side)
     {

@@ -102,6 +102,7 @@ public sealed record MoveReport(
             + "so write each as a key there, such as \"enable-v2: false\". On each machine, `etcd check` warns of settings that differ";
         yield return "ETCD_CA_FILE and ETCD_PEER_CA_FILE. Go's etcd ignores those, and this server "
             + "demands certificates: remove them if callers have none";
+        yield return "whether the members have the same data. Run `etcdctl doctor` for that, which reads each member's whole database";
         yield return "the clients' programs and versions, memory limits, and backup jobs";
     }
 }

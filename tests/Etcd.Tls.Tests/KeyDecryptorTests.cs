@@ -36,6 +36,7 @@ public sealed class KeyDecryptorTests : IDisposable
     [SystemTest]
     [InlineData("efbbbf7077640d0a")]
     [InlineData("70e964")]
+    [InlineData("0a")]
     public void FileThatOpenSslEncryptedWith_Opens(string hex)
     {
         File.WriteAllBytes(PasswordFile, Convert.FromHexString(hex));
@@ -62,7 +63,8 @@ public sealed class KeyDecryptorTests : IDisposable
     [InlineData("FOLDER/missing", "missing does not exist")]
     [InlineData("FOLDER", "is a directory")]
     [InlineData("/dev/zero", "has more than 4096 bytes")]
-    [InlineData("/dev/null", "no line of /dev/null opens it")]
+    [InlineData("/dev/null", "/dev/null is empty")]
+    [InlineData("-", "/dev/stdin")]
     [InlineData("FOLDER/passwords", "openssl pkey -noout -in 'a key.pem'")]
     public void BadPasswordFile_IsExplained_WithoutItsContent(string file, string text)
     {
@@ -116,11 +118,11 @@ public sealed class KeyDecryptorTests : IDisposable
     {
         File.WriteAllText(PasswordFile, "wrong");
         string pem = NewEncryptedKey(iterations: 100_000);
-        var decryptor = new KeyDecryptor("key.pem", PasswordFile);
+        string Decrypt() => new KeyDecryptor("key.pem", PasswordFile).Decrypt(pem);
         TimeSpan TimeFailure()
         {
             long start = Stopwatch.GetTimestamp();
-            Assert.Throws<CryptographicException>(() => decryptor.Decrypt(pem));
+            Assert.Throws<CryptographicException>(Decrypt);
             return Stopwatch.GetElapsedTime(start);
         }
 
@@ -128,7 +130,7 @@ public sealed class KeyDecryptorTests : IDisposable
         File.WriteAllText(PasswordFile, Password);
 
         Assert.InRange(quickest, TimeSpan.Zero, first / 10);
-        Assert.False(KeyDecryptor.IsEncrypted(decryptor.Decrypt(pem)));
+        Assert.False(KeyDecryptor.IsEncrypted(Decrypt()));
     }
 
     public void Dispose() => _pki.Dispose();

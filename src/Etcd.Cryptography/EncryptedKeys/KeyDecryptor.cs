@@ -1,11 +1,11 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Etcd.Foundation;
 
 namespace Etcd.Cryptography.EncryptedKeys;
 
 /// <summary>Decrypts one key file with the passwords of a password file (docs/secure/key-passwords.md). Not thread-safe.</summary>
-/// <remarks>It remembers its last result. So a renewed certificate needs no password, and a key with a wrong password does not cost a key
-/// derivation at each handshake that looks at it again.</remarks>
+/// <remarks>It remembers the last key that it has opened, so a renewed certificate needs no password.</remarks>
 /// <param name="keyPath">For messages.</param>
 /// <param name="passwordFile">Null or empty if none was given. It is read only for an encrypted key.</param>
 /// <param name="setting">What the user sets to name a password file.</param>
@@ -15,9 +15,12 @@ public sealed class KeyDecryptor(string keyPath, string? passwordFile, string se
     public const string Flag = "key-password-file";
 
     private const string Begin = $"-----BEGIN {EncryptedPkcs8.PemLabel}-----", LegacyHeader = "Proc-Type: 4,ENCRYPTED";
+    private const int MaxResults = 32;
+
+    /// <summary>Key derivation is slow by design. A member checks its files twice a minute, and a rejected key at each handshake.</summary>
+    private static readonly ConcurrentDictionary<(string Pem, string Passwords), byte[]?> s_results = new();
 
     private (string Pem, string Plain)? _opened;
-    private (string Pem, byte[] Passwords)? _rejected;
 
     /// <summary>Whether the first private key of a PEM text is encrypted.</summary>
     public static bool IsEncrypted(string pem) => pem.Split("PRIVATE KEY-----", 3) is [var before, var body, ..]
@@ -40,18 +43,18 @@ public sealed class KeyDecryptor(string keyPath, string? passwordFile, string se
         if (string.IsNullOrEmpty(passwordFile))
             throw new CryptographicException($"is encrypted: write its password into a file, and name that file with {setting}");
         byte[] passwords = PasswordFile.Read(passwordFile);
-        if (_rejected is not { } last || last.Pem != pem || !last.Passwords.AsSpan().SequenceEqual(passwords))
+        (string, string) input = (pem, Convert.ToHexString(passwords));
+        if (!s_results.TryGetValue(input, out byte[]? plain))
         {
-            foreach (byte[] password in PasswordFile.PasswordsIn(passwords))
-            {
-                if (EncryptedPkcs8.Decrypt(der, password) is { } plain)
-                    return plain;
-            }
+            if (s_results.Count >= MaxResults)
+                s_results.Clear();
+            s_results[input] = plain = PasswordFile.PasswordsIn(passwords).Select(password => EncryptedPkcs8.Decrypt(der, password))
+                .FirstOrDefault(static key => key is not null);
         }
-        _rejected = (pem, passwords);
-        throw new CryptographicException(
-            $"is encrypted, and no line of {passwordFile} opens it: add its password as a line, where spaces count too. "
-            + $"To test the key and a password, run: openssl pkey -noout -in {PosixShell.Quote(keyPath)}");
+        return plain ?? throw new CryptographicException(
+            $"is encrypted, and no line of {passwordFile} opens it: add its password as a line, where spaces count too. A pipe or a "
+            + "credential of systemd changes only with a restart. If the password is right, the key is damaged or has an outdated cipher; "
+            + $"test it with: openssl pkey -noout -in {PosixShell.Quote(keyPath)}");
     }
 
     private byte[] Decode(string pem)

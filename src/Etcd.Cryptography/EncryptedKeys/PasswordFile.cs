@@ -16,17 +16,22 @@ internal static class PasswordFile
     /// <exception cref="CryptographicException">The message continues a sentence that begins with the key's file.</exception>
     public static byte[] Read(string path)
     {
-        path = SystemdCredential.Expand(path);
+        path = SystemdCredential.Expand(path, Environment.GetEnvironmentVariable);
         if (SystemdCredential.NameIn(path) is { } name)
             throw Unusable(path, $"is a credential of systemd, and this process has none: {SystemdCredential.FixFor(name)}");
         try
         {
             byte[] content = ReadFileOrPipe(path);
-            return content.Length <= MaxBytes ? content : throw Unusable(path, $"has more than {MaxBytes} bytes: name the right file");
+            return content.Length switch
+            {
+                0 => throw Unusable(path, "is empty: write the password into it, or check the command that should"),
+                > MaxBytes => throw Unusable(path, $"has more than {MaxBytes} bytes: name the right file"),
+                _ => content,
+            };
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException or ArgumentException)
         {
-            throw Unusable(path, "does not exist: check the path");
+            throw Unusable(path, path == "-" ? "does not exist: write /dev/stdin for standard input" : "does not exist: check the path");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -41,7 +46,7 @@ internal static class PasswordFile
     {
         IEnumerable<byte[]> shown = TextFile.DecodePem(content).Split('\r', '\n').Select(Encoding.UTF8.GetBytes);
         IEnumerable<byte[]> raw = Encoding.Latin1.GetString(content).Split('\n').Select(Encoding.Latin1.GetBytes);
-        return shown.Concat(raw).Where(static line => line.Length > 0).DistinctBy(Convert.ToHexString);
+        return shown.Concat(raw).DistinctBy(Convert.ToHexString).OrderBy(static line => line.Length == 0);
     }
 
     private static byte[] ReadFileOrPipe(string path)
@@ -50,10 +55,8 @@ internal static class PasswordFile
         {
             if (s_pipes.TryGetValue(path, out byte[]? piped))
                 return piped;
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            byte[] buffer = new byte[MaxBytes + 1];
-            byte[] content = buffer[..file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)];
-            if (!file.CanSeek)
+            byte[] content = SmallFile.Read(path, MaxBytes, out bool isPipe);
+            if (isPipe)
                 s_pipes[path] = content;
             return content;
         }

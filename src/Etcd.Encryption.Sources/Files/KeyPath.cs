@@ -17,10 +17,9 @@ internal static partial class KeyPath
             path = path[2..];
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
             throw Invalid.Key("file: is not followed by a path", "write file:/etc/etcd/encryption.key");
-        if (SystemdCredential.NameIn(path) is not { } name)
-            return Path.GetFullPath(path);
-        return environment(SystemdCredential.FolderVariable) is { Length: > 0 } folder
-            ? Path.Join(folder, name)
+        path = SystemdCredential.Expand(path, environment);
+        return SystemdCredential.NameIn(path) is not { } name
+            ? Path.GetFullPath(path)
             : throw Invalid.Key(
                 $"{path} is a credential of systemd, and {SystemdCredential.FolderVariable} is not set", SystemdCredential.FixFor(name));
     }

@@ -20,12 +20,10 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
         {
             if (_piped is { } piped)
                 return piped;
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            byte[] buffer = new byte[MostBytes + 1];
-            byte[] content = buffer[..file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)];
+            byte[] content = SmallFile.Read(path, MostBytes, out bool isPipe);
             if (content.Length > MostBytes)
                 throw Invalid.Key($"{this} has more than {MostBytes} bytes", "check that this is the right file");
-            return file.CanSeek ? content : _piped = content;
+            return isPipe ? _piped = content : content;
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {

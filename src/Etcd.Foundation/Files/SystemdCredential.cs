@@ -14,10 +14,8 @@ public static class SystemdCredential
         s_prefixes.FirstOrDefault(prefix => path.StartsWith(prefix, StringComparison.Ordinal)) is { } found ? path[found.Length..] : null;
 
     /// <returns>The path as it is, unless it names a credential and this process has credentials.</returns>
-    public static string Expand(string path) =>
-        NameIn(path) is { } name && Environment.GetEnvironmentVariable(FolderVariable) is { Length: > 0 } folder
-            ? Path.Join(folder, name)
-            : path;
+    public static string Expand(string path, Func<string, string?> environment) =>
+        NameIn(path) is { } name && environment(FolderVariable) is { Length: > 0 } folder ? Path.Join(folder, name) : path;
 
     /// <summary>What to do when <see cref="FolderVariable"/> is not set.</summary>
     public static string FixFor(string name) =>

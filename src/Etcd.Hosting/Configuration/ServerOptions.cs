@@ -325,7 +325,9 @@ public sealed class ServerOptions
             if (CaDir.Length > 0 && new ClusterLayout(Path.Combine(CaDir, "..")) is var layout && File.Exists(layout.Client.Key))
                 return $"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}";
             string trust = ClientTls.TrustedCaFile.Length > 0 ? $"--cacert={ClientTls.TrustedCaFile}" : "--insecure-skip-tls-verify";
-            string passwords = KeyPasswordFile.Length > 0 ? $" --key-password-file={SystemdCredential.Expand(KeyPasswordFile)}" : "";
+            // A pipe or a credential of systemd ends with this process.
+            string passwords = KeyPasswordFile.Length == 0 ? ""
+                : $" --key-password-file={(FileStatus.Read(KeyPasswordFile) is { IsStream: false } ? KeyPasswordFile : "PASSWORD-FILE")}";
             return ClientTls.ClientCertAuth ? $"{trust} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}{passwords}" : trust;
         }
     }

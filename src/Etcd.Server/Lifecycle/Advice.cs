@@ -15,7 +15,7 @@ public class Advice
     /// <summary>How to replace a member that knows the other members.</summary>
     /// <param name="hasData">There are files that the new member must not find.</param>
     public virtual string Replace(MemberOptions options, ulong memberId, StoredMember[] others, bool hasData) =>
-        $"replace this member{Where(others)}: "
+        $"replace this member{Where(others)}, adding --user=root if authentication is on: "
         + Number([$"{Replacement.Etcdctl(options, others)} member remove {memberId:x}", .. StepsToAdd(options, others, hasData)]);
 
     /// <summary>How to replace a member of which only the name is known.</summary>

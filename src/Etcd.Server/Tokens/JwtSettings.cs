@@ -46,7 +46,9 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         byte[] privateKey = ReadFile(options.GetValueOrDefault(PrivateKeyOption), log);
         WarnIfOthersCanRead(options.GetValueOrDefault(PrivateKeyOption), log);
         string method = options.GetValueOrDefault(SignMethodOption) ?? "";
-        return JwtKey.IsMethod(method) ? (publicKey, privateKey, ttl, method) : throw Problem(log, "auth: invalid auth signature method");
+        return JwtKey.IsMethod(method)
+            ? (publicKey, privateKey, ttl, method)
+            : throw Problem(log, "auth: invalid auth signature method", $"; sign-method is one of {JwtKey.MethodNames}");
     }
 
     private static byte[] Decrypt(string pem, string path, string passwordFile)
@@ -61,10 +63,10 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         }
     }
 
-    private static BootException Problem(Logger log, string problem)
+    private static BootException Problem(Logger log, string problem, string hint = "")
     {
         log.Error("problem loading JWT options", ("error", problem));
-        return TokenProvider.Refuse($"--auth-token jwt: {problem}; sign-method is one of {JwtKey.MethodNames}");
+        return TokenProvider.Refuse($"--auth-token jwt: {problem}{hint}");
     }
 
     private static byte[] ReadFile(string? path, Logger log)

@@ -9,6 +9,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
@@ -33,6 +34,7 @@ internal static class StartCheck
             Task.Run(() => TokenSetting.Check(options.Member.AuthToken, options.KeyPasswordFile, log), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
             Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
+            Task.Run(() => DiscoverySetup.CheckFiles(options), cancellationToken),
             Task.Run(() => CheckData(options), cancellationToken),
             Task.Run(() => CheckForcedStart(options, log), cancellationToken),
             Task.Run(() => CheckRenewal(options), cancellationToken),

@@ -59,6 +59,17 @@ internal static class DiscoverySetup
         return await new RegistryDiscovery(registry, TimeProvider.System, log.For("discovery")).ReadClusterAsync(cancellationToken);
     }
 
+    /// <summary>Reads the TLS files for v3 discovery, if the next start would.</summary>
+    /// <exception cref="BootException">They cannot be used.</exception>
+    public static void CheckFiles(ServerOptions options)
+    {
+        if (options.Discovery.Endpoints.Count > 0 && UsesTls(options.Discovery)
+            && !Preflight.HasBegun(RealFileSystem.Instance, options.Member))
+        {
+            NewTls(options.Discovery, Logger.None).Dispose();
+        }
+    }
+
     private static Task<string> FindByDnsAsync(ServerOptions options, bool isMember, Logger log, CancellationToken cancellationToken) =>
         new SrvDiscovery(options, DnsResolver.FromFile().LookupSrv, log.For("discovery")).FindAsync(isMember, cancellationToken);
 
@@ -124,7 +135,11 @@ internal static class DiscoverySetup
         }
         catch (TlsConfigException refused)
         {
-            throw new BootException($"failed to join discovery cluster ({refused.Message})", $"check --discovery-cert, --discovery-key and --discovery-cacert: {refused.Cure}", cause: refused);
+            string fix = refused.Cure.Replace("--client-cert-file", "--discovery-cert", StringComparison.Ordinal)
+                .Replace("--client-key-file", "--discovery-key", StringComparison.Ordinal);
+            throw new BootException(
+                $"failed to join discovery cluster ({refused.Message})",
+                $"check --discovery-cert, --discovery-key and --discovery-cacert: {fix}", cause: refused);
         }
     }
 }

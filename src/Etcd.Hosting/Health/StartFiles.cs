@@ -14,6 +14,7 @@ using Etcd.Networking.Sockets;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.Server.Tokens;
 using Etcd.Tls;
 
 namespace Etcd.Hosting.Health;
@@ -70,6 +71,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             bool hasPeers = member.Cluster.Current.Members.Count > 1;
             string? wrongPeerName = CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
             CheckChangedKey(next);
+            CheckTokenKeys(next);
             if (!hasPeers)
                 return null;
             if (next.Member.ForceNewCluster)
@@ -169,9 +171,19 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             if (next.AuditPolicyFile.Length > 0)
                 PolicyFile.Read(next.AuditPolicyFile);
         }
-        foreach (string path in MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key=")))
+        foreach (string path in TokenKeysOf(next))
             File.OpenHandle(path).Dispose();
         return wrongPeerName;
+    }
+
+    private static IEnumerable<string> TokenKeysOf(ServerOptions next) =>
+        MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key="));
+
+    private static void CheckTokenKeys(ServerOptions next)
+    {
+        // A pipe cannot be read twice.
+        if (!TokenKeysOf(next).Any(static path => FileStatus.Read(path) is { IsStream: true }))
+            TokenSetting.Check(next.AuthToken, next.KeyPasswordFile, Logger.None);
     }
 
     /// <summary>To change the key, an operator edits this setting and restarts the member.</summary>

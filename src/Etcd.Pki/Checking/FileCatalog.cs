@@ -40,7 +40,7 @@ internal sealed class FileCatalog
 
     private static IEnumerable<string> FilesIn(string folder) =>
         Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Where(static file => Path.GetExtension(file) is ".pem" or ".crt" or ".key" or ".cer")
+            .Where(static file => Path.GetExtension(file) is ".pem" or ".crt" or ".key" or ".cer" or ".p8")
             .Take(MostFiles)
             .Order(StringComparer.Ordinal);
 
@@ -61,7 +61,7 @@ internal sealed class FileCatalog
         {
             _findings.Add(new Finding(
                 FindingLevel.Error, path, "is not a PEM file: it has no -----BEGIN …----- block",
-                $"if it is DER: openssl x509 -inform der -in {path} -out {Path.ChangeExtension(path, ".pem")}"));
+                $"if it is DER: openssl x509 -inform der -in {path} -out {Path.ChangeExtension(path, ".pem")} # pkey for a key"));
             return;
         }
         if (blocks.Any(static block => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal)))

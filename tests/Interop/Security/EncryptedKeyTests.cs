@@ -66,18 +66,43 @@ public sealed class EncryptedKeyTests : IDisposable
     [InlineData("--peer-cert-file=CERT --peer-key-file=KEY", "opens it")]
     [InlineData("--auth-token=jwt,sign-method=ES256,priv-key=KEY", "opens it")]
     [InlineData("--audit-log-path=- --audit-signing-key-file=KEY", "opens it")]
+    [InlineData("--discovery-token=t --discovery-endpoints=127.0.0.1:1 --discovery-cert=CERT --discovery-key=KEY", "opens it")]
     [InlineData("--ca-dir=CERT.d", "does not protect a managed member")]
-    public void Member_ThatCannotUseThePassword_DoesNotStart(string flags, string reason)
+    public void Member_ThatCannotUseThePassword_FailsItsCheckAndItsStart(string flags, string reason)
     {
         _pki.Write("passwords", "mistyped");
         flags = flags.Replace("=CERT", $"={_server.Cert}", StringComparison.Ordinal)
             .Replace("=KEY", $"={_server.Key}", StringComparison.Ordinal);
         using var member = new EtcdProcess(EtcdProgram.Ours, _folder.Combine("data"), "m1", [.. flags.Split(' '), PasswordFlag]);
 
+        ToolResult check = RealTool.Run(EtcdProgram.Ours, ["check", "--", .. member.Flags]);
         Assert.NotEqual(0, member.RunToEnd());
 
+        Assert.Contains(reason, check.Output + check.Error, StringComparison.Ordinal);
         Assert.Contains(reason, member.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("mistyped", member.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Doctor_AfterTheTokenKeysPasswordWasRemoved_WarnsOfTheNextStart()
+    {
+        using EtcdProcess member =
+            EtcdProcess.StartNew(_folder, EtcdProgram.Ours, $"--auth-token=jwt,sign-method=ES256,priv-key={_client.Key}", PasswordFlag);
+
+        _pki.Write("passwords", "first");
+
+        member.LastRun.WaitUntil(
+            () => RealTool.Run(OurProgram.Native("etcdctl"), [$"--endpoints={member.Endpoint}", "doctor"]).Output
+                .Contains("could not start again", StringComparison.Ordinal),
+            "doctor does not warn");
+    }
+
+    [Fact]
+    public void PkiCheck_OfAFolder_ReadsTheKeyThatTheManualNames()
+    {
+        File.Copy(_server.Key, _folder.Combine("server-key.p8"));
+
+        Assert.Matches("server-key.p8: is encrypted", RealTool.Run(OurProgram.Native("etcdctl"), ["pki", "check", _folder.Path]).Output);
     }
 
     [Fact]

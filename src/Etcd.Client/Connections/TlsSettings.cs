@@ -44,7 +44,7 @@ internal static class TlsSettings
         }
         catch (CryptographicException locked)
         {
-            throw new CryptographicException($"{file} {locked.Message}");
+            throw new CryptographicException($"{file} {locked.Message}", locked);
         }
     }
 

@@ -94,6 +94,23 @@ public sealed class HealthTests : IDisposable
         Assert.Equal(next.Disk.ReadAllBytes(Bench.LogPath), next.Disk.AfterPowerCut(1, UnsyncedFates.Dropped).ReadAllBytes(Bench.LogPath));
     }
 
+    [Fact]
+    public void Start_AfterAFailedSync_ContinuesOnlyLinesThatAreOnTheDisk()
+    {
+        _bench.Start();
+        _bench.Put(new string('k', 5000));
+        Fail(DiskOperationKind.Sync, Bench.LogPath);
+        Write(afterSeconds: 10);
+        _bench.Disk.EndProgram();
+        _bench.Disk.Fault = null;
+        using var next = new Bench { Disk = _bench.Disk, Index = _bench.Index };
+
+        next.Start();
+
+        next.Disk = next.Disk.AfterPowerCut(1, UnsyncedFates.Dropped);
+        Assert.Empty(next.Verify().Problems);
+    }
+
     private void Fail(DiskOperationKind kind, string path) => _bench.Disk.Fault = operation =>
         operation.Kind == kind && operation.Path.StartsWith(path, StringComparison.Ordinal) ? DiskFault.Error : DiskFault.None;
 

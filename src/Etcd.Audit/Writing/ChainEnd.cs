@@ -21,6 +21,7 @@ internal readonly record struct ChainEnd(ChainPosition Position, bool IsClean, b
     public static ChainEnd Find(AuditLine saved, IFile? file)
     {
         long offset = Math.Max(0, (file?.Length ?? 0) - SearchedBytes);
+        file?.DropCache(offset, SearchedBytes);
         var reader = new LineReader(buffer =>
         {
             int bytes = file?.Read(offset, buffer.Span) ?? 0;

@@ -115,6 +115,13 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>Makes the next reads of a range come from the disk, except for writes that still wait for a sync. Never fails.</summary>
+    /// <remarks>After a failed sync, Linux keeps showing the bytes that it could not write, also to the next process, whose syncs succeed.
+    /// So a start calls this for what the last run may have been syncing, before it reads or maps that.</remarks>
+    void DropCache(long offset, long length)
+    {
+    }
+
     /// <summary>The file was deleted, and somebody else is known to have it open or mapped.</summary>
     bool HasOtherUsers => false;
 

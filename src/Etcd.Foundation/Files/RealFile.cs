@@ -122,6 +122,13 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
             PageCache.Evict(_handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
+    public void DropCache(long offset, long length)
+    {
+        // The kernel keeps a large page that the range covers only in part.
+        const long LargePageBytes = 2 << 20;
+        PageCache.Evict(_handle, Math.Max(offset - LargePageBytes, 0), length + (2 * LargePageBytes));
+    }
+
     public void FreeSlowly(CancellationToken hurry)
     {
         const int PieceBytes = 2 << 20, PauseMilliseconds = 2;

@@ -61,6 +61,7 @@ internal sealed class MemberBoot
         {
             DataDirectory.Check(_files, _options, _log);
             await new DirectoryOwner(_files, _options, _clock, _log).WaitForEndAsync(cancellationToken);
+            UnwrittenPages.Drop(_files, _options);
             while (true)
             {
                 try

@@ -294,6 +294,12 @@ public sealed class CrashDisk : IFileSystem
         }
     }
 
+    internal void DropCache(DiskContent content, long offset, long length)
+    {
+        lock (_lock)
+            content.DropCache(offset, length);
+    }
+
     internal DiskMapping Map(DiskContent content, long length)
     {
         lock (_lock)

@@ -29,6 +29,8 @@ internal sealed class CrashFile(CrashDisk disk, string path, DiskContent content
         return disk.Read(Content, offset, buffer);
     }
 
+    public void DropCache(long offset, long length) => disk.DropCache(Content, offset, length);
+
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         RequireWritable();

@@ -92,7 +92,7 @@ internal sealed class DiskContent
     }
 
     /// <summary>A sync that failed: each sector reached the platter or not, and no later sync will write it again.</summary>
-    /// <remarks>What programs read stays the new bytes, so the loss shows only after a power cut.</remarks>
+    /// <remarks>What programs read stays the new bytes, so the loss shows only after a power cut or <see cref="DropCache"/>.</remarks>
     public void FailSync(Random random)
     {
         RememberVersions();
@@ -102,6 +102,16 @@ internal sealed class DiskContent
                 _lost[sector] = versions[random.Next(versions.Count)];
         }
         Sync();
+    }
+
+    public void DropCache(long offset, long length)
+    {
+        foreach (long sector in _lost.Keys.Where(each => each >= offset / SectorBytes && each * SectorBytes < offset + length).ToArray())
+        {
+            // Storing moves the sector from the lost to the unsynced ones, but this version is on the platter.
+            StoreSector(sector, _lost[sector]);
+            _unsynced.Remove(sector);
+        }
     }
 
     /// <summary>The file as found after a power cut now.</summary>

@@ -462,10 +462,11 @@ internal sealed class SimMember
             EndOfBrokenDisk();
     }
 
-    /// <summary>The operator switches the machine off and on: a disk that refused a sync may show bytes that it has not.</summary>
+    /// <summary>The supervisor restarts the member, or the operator the machine. Without a reboot, the kernel's cache still has what a
+    /// failed sync has not written.</summary>
     private void EndOfBrokenDisk()
     {
-        if (Drive.IsOffForKill)
+        if (Drive.IsOffForKill || (Drive is { HasFailed: true, Files.IsOff: false } && Chance.Chance(5000)))
         {
             Kill();
             Drive.ForgetFaults();

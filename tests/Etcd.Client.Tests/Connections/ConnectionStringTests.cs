@@ -29,7 +29,10 @@ public class ConnectionStringTests
 
     [Theory]
     [InlineData("http://u:secret@m1", "A connection string begins with etcd://")]
-    [InlineData("etcd://u:secret@m1?cacert=x", "\"cacert\" is not a setting of a connection string; there are ca, cert, key, tls and timeout, each with a value")]
+    [InlineData(
+        "etcd://u:secret@m1?cacert=x",
+        "\"cacert\" is not a setting of a connection string; "
+            + "there are ca, cert, key, key-password-file, tls and timeout, each with a value")]
     [InlineData("etcd://u:secret@m1?timeout=5", "timeout=5: write it like 5s or 500ms")]
     [InlineData("etcd://u:secret@m1?tls=yes", "tls=yes: write tls=true or tls=false")]
     public void Parse_Mistake_SaysWhatIsRightWithoutThePassword(string text, string message) =>

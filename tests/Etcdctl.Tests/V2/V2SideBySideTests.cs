@@ -103,7 +103,8 @@ public sealed partial class V2SideBySideTests
     }
 
     private static (int Code, string Output, string Error) Normalized(ToolResult result) =>
-        (result.Code, InOrder(Varying().Replace(result.Output, "…")), Varying().Replace(RealNoise().Replace(result.Error, ""), "…"));
+        (result.Code, InOrder(Varying().Replace(AddedFlag().Replace(result.Output, ""), "…")),
+            Varying().Replace(RealNoise().Replace(result.Error, ""), "…"));
 
     // The server lists members by id, and a new one's depends on the clock.
     private static string InOrder(string output) => output.StartsWith("Added member", StringComparison.Ordinal) || output.Contains("[unstarted]", StringComparison.Ordinal) || output.Contains("unreachable", StringComparison.Ordinal)
@@ -113,6 +114,10 @@ public sealed partial class V2SideBySideTests
     // Times, ids that depend on them (without leading zeros), and the program's own version.
     [GeneratedRegex(@"""expiration"":""[^""]+"",""ttl"":\d+|(?<=TTL: )[1-9]\d*|\b[0-9a-f]{11,16}\b|\b3\.(?:4\.23|7\.1)\b", RegexOptions.None, 1000)]
     private static partial Regex Varying();
+
+    // The help's line for the one flag that Go's tool lacks.
+    [GeneratedRegex(@"   --key-password-file value .*\n", RegexOptions.None, 1000)]
+    private static partial Regex AddedFlag();
 
     // Go's tool calls stty even without a terminal, and prints the endpoints twice.
     [GeneratedRegex(@"stty: .*\n", RegexOptions.None, 1000)]

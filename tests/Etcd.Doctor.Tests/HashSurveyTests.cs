@@ -13,14 +13,18 @@ public sealed class HashSurveyTests
 
     private int _hashCalls;
 
-    [Fact]
-    public async Task IdleMembers_WhoseHashTimesOut_AreNotAskedAgain()
+    /// <summary>Either the survey's limit or the client's own may end the call.</summary>
+    [Theory]
+    [InlineData(60_000)]
+    [InlineData(500)]
+    public async Task IdleMembers_WhoseHashTimesOut_AreNotAskedAgain(int clientMilliseconds)
     {
         using TcpListener first = new(IPAddress.Loopback, 0), second = new(IPAddress.Loopback, 0);
         _ = ListenAsync(first, id: 1);
         _ = ListenAsync(second, id: 2);
         string[] endpoints = [$"http://{first.LocalEndpoint}", $"http://{second.LocalEndpoint}"];
-        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = endpoints });
+        using var client = new EtcdClient(
+            new EtcdClientOptions { Endpoints = endpoints, RequestTimeout = TimeSpan.FromMilliseconds(clientMilliseconds) });
         using var reader = new MemberReader(tls: null, TimeSpan.FromMinutes(1), TimeProvider.System);
 
         ClusterFacts facts = await new ClusterSurvey(client, reader, TimeSpan.FromSeconds(1), TimeProvider.System)

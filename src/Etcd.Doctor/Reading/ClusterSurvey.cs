@@ -66,7 +66,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         }
         ClusterFacts first = facts;
         if (facts.Answering.Count() > 1)
-            facts = await ReadAllAgainAsync(await new DataSurvey(client, _calls).CompareAsync(facts, cancellationToken), cancellationToken);
+            facts = await ReadAllAgainAsync(await new DataSurvey(client, limit).CompareAsync(facts, cancellationToken), cancellationToken);
         bool watchesDisk = facts.Answering.Any(DiskCheck.IsSuspect);
         if (!watchesDisk && !Revisions.MayDiffer(first, facts) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;

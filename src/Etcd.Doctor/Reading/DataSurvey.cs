@@ -5,19 +5,21 @@ using Etcd.Protocol.Rpc;
 namespace Etcd.Doctor.Reading;
 
 /// <summary>Asks for what shows whether the members have the same data: a hash at a revision that all have, and their leases.</summary>
-internal sealed class DataSurvey(EtcdClient client, TimedCalls calls)
+internal sealed class DataSurvey(EtcdClient client, TimeSpan limit)
 {
+    private readonly TimedCalls _calls = new(limit);
+
     public async Task<ClusterFacts> CompareAsync(ClusterFacts facts, CancellationToken cancellationToken)
     {
         MemberFacts[] comparable = [.. facts.Answering.Where(static one => one is { Revision: > 0, HasNoData: false, IsLearner: false })];
         if (comparable.Length < 2)
             return facts;
         long revision = comparable.Min(static member => member.Revision);
-        var (hashes, timedOut) = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
+        Dictionary<string, HashFacts> hashes = await HashAsync(comparable, revision, asksForNewest: false, cancellationToken);
         // Go's etcd rejects the revision of its last compaction, or responds with an older hash, but it always hashes its newest state.
         // A member that has timed out is still reading its database, and a second call would double that load.
-        if (!AreComparable(hashes) && !timedOut && comparable.All(member => member.Revision == revision)
-            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var (newest, _) && AreComparable(newest))
+        if (!AreComparable(hashes) && !_calls.HasTimedOut && comparable.All(member => member.Revision == revision)
+            && await HashAsync(comparable, revision, asksForNewest: true, cancellationToken) is var newest && AreComparable(newest))
             hashes = newest;
         facts = facts with
         {
@@ -42,7 +44,7 @@ internal sealed class DataSurvey(EtcdClient client, TimedCalls calls)
 
         long[] MissingAt(string endpoint) => missing.ElementAtOrDefault(Array.IndexOf(endpoints, endpoint)) ?? [];
 
-        async Task<long[][]?> ListAllAsync(bool catchesUp) => (await calls.TryAsync(
+        async Task<long[][]?> ListAllAsync(bool catchesUp) => (await _calls.TryAsync(
             token => Task.WhenAll(endpoints.Select(endpoint => ListLeasesAsync(endpoint, catchesUp, token))), cancellationToken)).Answer;
     }
 
@@ -53,11 +55,11 @@ internal sealed class DataSurvey(EtcdClient client, TimedCalls calls)
         return [.. (await client.Lease.ListAtAsync(endpoint, cancellationToken)).Leases.Select(static lease => lease.ID)];
     }
 
-    /// <returns>The hashes at that revision, by endpoint, and whether a member has not responded in time.</returns>
-    private async Task<(Dictionary<string, HashFacts> Hashes, bool TimedOut)> HashAsync(
+    /// <returns>The hashes at that revision, by endpoint.</returns>
+    private async Task<Dictionary<string, HashFacts>> HashAsync(
         MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
     {
-        var responses = await Task.WhenAll(members.Select(member => calls.TryAsync(
+        var responses = await Task.WhenAll(members.Select(member => _calls.TryAsync(
             token => client.Maintenance.HashKvAsync(member.Endpoint, asksForNewest ? 0 : revision, token), cancellationToken)));
         Dictionary<string, HashFacts> hashes = [];
         foreach ((MemberFacts member, (HashKVResponse? hash, _)) in members.Zip(responses))
@@ -65,6 +67,6 @@ internal sealed class DataSurvey(EtcdClient client, TimedCalls calls)
             if (hash is not null && (!asksForNewest || hash.Header.Revision == revision))
                 hashes[member.Endpoint] = new HashFacts(hash.Hash, hash.CompactRevision);
         }
-        return (hashes, responses.Any(response => response.Refusal == calls.TimeoutText));
+        return hashes;
     }
 }

@@ -1,4 +1,5 @@
 using Etcd.Client;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Doctor.Reading;
 
@@ -6,6 +7,9 @@ namespace Etcd.Doctor.Reading;
 /// <param name="limit">For each call.</param>
 internal sealed class TimedCalls(TimeSpan limit)
 {
+    /// <summary>Some call has reached this limit, or the client's own.</summary>
+    public bool HasTimedOut { get; private set; }
+
     public string TimeoutText => $"{MemberReader.TimedOut} {limit.TotalSeconds:0} s";
 
     public async Task<(T? Answer, string? Refusal)> TryAsync<T>(
@@ -20,10 +24,13 @@ internal sealed class TimedCalls(TimeSpan limit)
         }
         catch (EtcdClientException refused)
         {
+            if (refused.Code == StatusCode.DeadlineExceeded)
+                HasTimedOut = true;
             return (null, refused.Cause);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
+            HasTimedOut = true;
             return (null, TimeoutText);
         }
     }

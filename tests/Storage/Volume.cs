@@ -10,7 +10,7 @@ internal sealed class Volume : IDisposable
     private readonly TempDirectory _folder = new();
     private readonly Stack<string> _mounts = new();
 
-    /// <param name="kind">As in <c>/proc/filesystems</c>.</param>
+    /// <param name="kind">As in <c>/proc/filesystems</c>, or "thin" for an ext4 whose device runs out of space first.</param>
     public Volume(string kind)
     {
         try
@@ -63,6 +63,7 @@ internal sealed class Volume : IDisposable
         string[] command = kind switch
         {
             "tmpfs" => ["mount", "-t", "tmpfs", "-o", $"size={Bytes}", "etcd-test"],
+            "thin" => ["mount", "-o", "loop,noinit_itable", MakeThinImage()],
             "overlay" => ["mount", "-t", "overlay", "-o", MakeLayers(), "etcd-test"],
             "fuse" => [RealTool.Require("fuse-overlayfs", "fuse-overlayfs"), "-o", MakeLayers()],
             "xfs" => ["mount", "-o", "loop", MakeImage(RealTool.Require("mkfs.xfs", "xfsprogs"))],
@@ -81,6 +82,16 @@ internal sealed class Volume : IDisposable
         string below = Mount("tmpfs");
         string[] layers = ["lowerdir", "upperdir", "workdir"];
         return string.Join(',', layers.Select(layer => $"{layer}={Directory.CreateDirectory($"{below}/{layer}").FullName}"));
+    }
+
+    private string MakeThinImage()
+    {
+        string image = $"{Mount("tmpfs")}/image";
+        Run(RealTool.Require("mkfs.ext4", "e2fsprogs"), "-q", "-b", "4096", image, "1G").Succeeded();
+        // The tables and the journal get their space, so that only writes of data fail.
+        Run("fallocate", "--length", "64M", image).Succeeded();
+        Run("fallocate", "--offset", "512M", "--length", "34M", image).Succeeded();
+        return image;
     }
 
     private string MakeImage(string mkfs)

@@ -227,7 +227,8 @@ public sealed class AuditLog : IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            throw new AuditException($"cannot {what}: {problem.Message.TrimEnd('.')}", fix, problem);
+            throw new AuditException(
+                $"cannot {what}: {problem.Message.TrimEnd('.')}", DiskErrors.IsOfDevice(problem) ? DiskErrors.FixFor("it") : fix, problem);
         }
     }
 

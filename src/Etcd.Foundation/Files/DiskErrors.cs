@@ -3,11 +3,18 @@ namespace Etcd.Foundation.Files;
 /// <summary>Recognizes the disk errors that have a cure of their own.</summary>
 public static class DiskErrors
 {
-    private const int NoSpace = 28, QuotaExceeded = 122; // ENOSPC, EDQUOT
+    private const int InputOutput = 5, NoSpace = 28, QuotaExceeded = 122; // EIO, ENOSPC, EDQUOT
     private const int WindowsDiskFull = unchecked((int)0x80070070); // ERROR_DISK_FULL
 
     /// <summary>The disk, or this user's share of it, is full: an operator can make room.</summary>
     public static bool IsNoSpace(Exception error) => error is IOException { HResult: NoSpace or QuotaExceeded or WindowsDiskFull };
+
+    /// <summary>The device or the file system has failed, so no setting or permission is the cause.</summary>
+    public static bool IsOfDevice(Exception error) => error is IOException { HResult: InputOutput };
+
+    /// <summary>What to do about such a failure.</summary>
+    public static string FixFor(string files) =>
+        $"check the disk and the file system that hold {files} (dmesg shows what the kernel found); after a failed write, mount it again";
 
     /// <summary>Whether it is certain that so many bytes do not fit into an existing directory.</summary>
     public static bool LacksRoom(this IFileSystem files, string directory, long bytes, out long freeBytes)

@@ -70,6 +70,13 @@ internal static unsafe partial class Posix
             ThrowUnlessInterrupted("fsync", path);
     }
 
+    /// <summary>False if nothing was ever written at or after that offset.</summary>
+    public static bool MayHaveDataFrom(SafeFileHandle handle, long offset)
+    {
+        const int SeekData = 3, NoMoreData = 6; // SEEK_DATA, ENXIO
+        return lseek(handle, offset, SeekData) >= 0 || Marshal.GetLastPInvokeError() != NoMoreData;
+    }
+
     /// <returns>False where the file system cannot reserve blocks; the caller then extends with zeros.</returns>
     public static bool TryAllocate(SafeFileHandle handle, long length)
     {
@@ -170,6 +177,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int fallocate(SafeFileHandle fd, int mode, long offset, long length);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial long lseek(SafeFileHandle fd, long offset, int whence);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int flock(SafeFileHandle fd, int operation);

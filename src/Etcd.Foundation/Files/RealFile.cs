@@ -124,9 +124,8 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void DropCache(long offset, long length)
     {
-        // The kernel keeps a large page that the range covers only in part.
-        const long LargePageBytes = 2 << 20;
-        PageCache.Evict(_handle, Math.Max(offset - LargePageBytes, 0), length + (2 * LargePageBytes));
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            CacheDrop.Run(this, _handle, offset, Math.Min(length, Length - offset));
     }
 
     public void FreeSlowly(CancellationToken hurry)

@@ -71,9 +71,10 @@ internal static class DataDirectory
             return new BootException($"no space left on device: {problem.Message}", $"free some space where {options.DataDirectory} is, then start again; nothing is lost", cause: problem);
         AccessProblem? access = new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory }
             .Where(files.DirectoryExists).SelectMany(folder => FilesOf(files, folder)).Select(files.FindAccessProblem).FirstOrDefault(static found => found is not null);
+        string folders = options.WalDirectory.Length > 0 ? $"{options.DataDirectory} and {options.WalDirectory}" : options.DataDirectory;
         return access is not null
             ? MayNotUse(access, options)
-            : new BootException($"the disk refused: {problem.Message}", $"check the disk and the file system that hold {options.DataDirectory} (dmesg shows what the kernel found)", cause: problem);
+            : new BootException($"the disk refused: {problem.Message}", DiskErrors.FixFor(folders), cause: problem);
     }
 
     private static void CheckFolder(IFileSystem files, string folder, MemberOptions options)

@@ -1,0 +1,53 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Etcd.Foundation.Files;
+
+/// <summary>Implements <see cref="IFile.DropCache"/> on Linux.</summary>
+/// <remarks>Once a page that ext4 has failed to write leaves the cache, reads of it can fail until the volume is mounted again. So each
+/// part is copied first, and such a page is written again from the copy.</remarks>
+internal static class CacheDrop
+{
+    /// <summary>The size of a large page, which the kernel keeps if a range covers it only in part.</summary>
+    private const int PartBytes = 2 << 20;
+
+    public static void Run(RealFile file, SafeFileHandle handle, long offset, long length)
+    {
+        byte[] cached = GC.AllocateUninitializedArray<byte>(PartBytes);
+        long first = offset / PartBytes * PartBytes, end = first;
+        // Before the first read, whose read-ahead would make the preallocated rest of a file count as data.
+        while (end < offset + length && Posix.MayHaveDataFrom(handle, end))
+            end += PartBytes;
+        for (long start = first; start < end; start += PartBytes)
+        {
+            try
+            {
+                int bytes = file.Read(start, cached);
+                PageCache.Evict(handle, start, PartBytes);
+                RewriteUnreadable(file, start, cached.AsSpan(0, bytes));
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                // The caller's own read of these bytes reports it.
+                PageCache.Evict(handle, start, PartBytes);
+            }
+        }
+    }
+
+    private static void RewriteUnreadable(RealFile file, long start, ReadOnlySpan<byte> cached)
+    {
+        int pageBytes = Environment.SystemPageSize;
+        for (int at = 0; at < cached.Length; at += pageBytes)
+        {
+            try
+            {
+                file.Read(start + at, [0]);
+            }
+            catch (IOException)
+            {
+                using IFile writable = RealFileSystem.Instance.OpenFile(file.Path, FileOpenMode.ReadWrite);
+                writable.Write(start + at, cached[at..Math.Min(at + pageBytes, cached.Length)]);
+                writable.SyncData();
+            }
+        }
+    }
+}

@@ -300,7 +300,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Func<long> mostLogBytes = options.LogBudget;
         options = options with { LogBudget = () => Math.Min(mostLogBytes(), memory.FloorOf(MemoryUse.Log)) };
         long tokenBytes = Math.Min(MostTokenBytes, memory.FloorOf(MemoryUse.Sessions));
-        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"), tokenBytes, options.KeyPasswordFile);
+        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"), tokenBytes, options.KeyProtection);
         memory.Follow(MemoryUse.Sessions, () => tokens.Bytes);
         var reserve = new DiskReserve(files, options, log.For("server/storage"));
         var commits = new CommitRelay(observer, reserve, options.DatabasePath, log.For("server/storage"));

@@ -1,4 +1,5 @@
 using Etcd.Audit.Writing;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Foundation.Diagnostics;
 using Etcd.Foundation.Memory;
@@ -236,8 +237,8 @@ public sealed record MemberOptions
     /// <summary><c>simple</c>, <c>jwt,option=value,…</c>, or empty for no tokens at all.</summary>
     public string AuthToken { get; set; } = "simple";
 
-    /// <summary>Has the password of the private key in <see cref="AuthToken"/>, if that is encrypted.</summary>
-    public string KeyPasswordFile { get; set; } = "";
+    /// <summary>Of the private key in <see cref="AuthToken"/>.</summary>
+    public KeyProtection KeyProtection { get; set; } = KeyProtection.None;
 
     /// <summary>Idle time that ends a simple token.</summary>
     public TimeSpan TokenTtl { get; set; } = TimeSpan.FromSeconds(300);

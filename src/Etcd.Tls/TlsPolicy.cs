@@ -276,7 +276,7 @@ public sealed class TlsPolicy : IDisposable
 
         WatchedFiles<Identity> WatchPair(NamedFile certFile, NamedFile keyFile, OwnUse usedFor, SelfSignedFiles? generated) =>
             new("certificate", [certFile.Path, keyFile.Path],
-                new IdentityReader(certFile, keyFile, usedFor, clock, log, settings.KeyPasswordFile).Read, log)
+                new IdentityReader(certFile, keyFile, usedFor, clock, log, settings.KeyProtection).Read, log)
             {
                 Prepare = generated is null ? null : generated.KeepValid,
             };

@@ -1,3 +1,5 @@
+using Etcd.Cryptography.EncryptedKeys;
+
 namespace Etcd.Tls;
 
 /// <summary>Which set of flags a policy was made from; texts name the flags of that set.</summary>
@@ -27,8 +29,8 @@ public sealed record TlsSettings
 
     public string ClientKeyFile { get; set; } = "";
 
-    /// <summary>Has the passwords of encrypted keys, one on each line.</summary>
-    public string KeyPasswordFile { get; set; } = "";
+    /// <summary>Opens key files that are encrypted.</summary>
+    public KeyProtection KeyProtection { get; set; } = KeyProtection.None;
 
     /// <summary>PEM bundle. Given, it makes a listener demand client certificates, and is whom a dialler trusts.</summary>
     public string TrustedCaFile { get; set; } = "";

@@ -55,12 +55,12 @@ public sealed class ReloadTests : IDisposable
     }
 
     [Fact]
-    public async Task EncryptedKey_NeedsAPasswordOnlyWhenItChanges_AndTheOldOneServesUntilThen()
+    public async Task EncryptedKey_WithANewPassword_IsUsedOnceTheFileHasThat()
     {
         TestPair server = _pki.Encrypt(_pki.Issue(), "first");
         string passwords = _pki.Write("passwords", "first");
         await using TlsServer host =
-            await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, KeyPasswordFile = passwords });
+            await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, KeyProtection = new(passwords) });
         async Task<int> CountReloadsAsync()
         {
             using HttpClient client = host.NewClient(_pki);
@@ -68,7 +68,6 @@ public sealed class ReloadTests : IDisposable
             return host.Sink.All.Count(static line => line.StartsWith("reloaded certificate", StringComparison.Ordinal));
         }
 
-        File.Delete(passwords);
         _pki.Replace(server, server);
         Assert.Equal(1, await CountReloadsAsync());
         _pki.Replace(server, _pki.Encrypt(_pki.Issue(), "second"));

@@ -58,7 +58,7 @@ internal sealed class BitnamiVariables(IReadOnlyDictionary<string, string> envir
         {
             ClientCertFile = this["ETCD_CERT_FILE"],
             ClientKeyFile = this["ETCD_KEY_FILE"],
-            KeyPasswordFile = this["ETCD_KEY_PASSWORD_FILE"],
+            KeyProtection = new(this["ETCD_KEY_PASSWORD_FILE"]),
             TrustedCaFile = verifies ? this["ETCD_TRUSTED_CA_FILE"] : "",
             IsSelfSigned = !verifies,
         },

@@ -14,7 +14,6 @@ using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
 using Etcd.Server.Encrypting;
-using Etcd.Server.Tokens;
 using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
@@ -31,9 +30,8 @@ internal static class StartCheck
         Task[] checks =
         [
             Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken),
-            Task.Run(() => TokenSetting.Check(options.Member.AuthToken, options.KeyPasswordFile, log), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
-            Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
+            Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false, log), cancellationToken),
             Task.Run(() => DiscoverySetup.CheckFiles(options), cancellationToken),
             Task.Run(() => CheckData(options), cancellationToken),
             Task.Run(() => CheckForcedStart(options, log), cancellationToken),

@@ -32,7 +32,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         return new TlsFiles(flags.Text("cert"), flags.Text("key"), flags.Text("cacert"), serverName,
             flags.IsOn("insecure-transport"), flags.IsOn("insecure-skip-tls-verify"))
         {
-            KeyPasswordFile = flags.Text(KeyDecryptor.Flag),
+            KeyPasswordFile = flags.Text(KeyProtection.Flag),
         };
     }
 
@@ -84,7 +84,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     {
         try
         {
-            return new KeyDecryptor(Key, KeyPasswordFile).Decrypt(ReadText(Key));
+            return new KeyProtection(KeyPasswordFile).Decrypt(ReadText(Key), Key);
         }
         catch (CryptographicException locked)
         {

@@ -108,7 +108,7 @@ public sealed class AuditLog : IDisposable
         RequireSignatures();
         var state = new StateDirectory(files, stateDirectory);
         if (options.SigningKeyFile.Length > 0 || state.HasKey)
-            state.OpenKey(options.SigningKeyFile, options.KeyPasswordFile).Dispose();
+            state.OpenKey(options.SigningKeyFile, options.KeyProtection).Dispose();
         state.ReadCheckpoint();
         string? folder = options.Path == AuditOptions.StandardOutput ? null : Path.GetDirectoryName(Path.GetFullPath(options.Path));
         if (folder is not null && files.FindAccessProblem(options.Path) is { } denied)
@@ -132,7 +132,7 @@ public sealed class AuditLog : IDisposable
         SigningKey? key = null;
         try
         {
-            key = Explain(() => state.OpenKey(options.SigningKeyFile, options.KeyPasswordFile),
+            key = Explain(() => state.OpenKey(options.SigningKeyFile, options.KeyProtection),
                 "read or make the audit signing key", "let this user read and write it");
             string folder = Path.GetDirectoryName(Path.GetFullPath(options.Path))!;
             string fix = $"give each member a regular file of its own (or - for standard output), and let this user write to {folder}";

@@ -1,4 +1,5 @@
 using Etcd.Audit.Policies;
+using Etcd.Cryptography.EncryptedKeys;
 
 namespace Etcd.Audit.Writing;
 
@@ -42,8 +43,8 @@ public sealed record AuditOptions
     /// <summary>Empty: the member makes a key and keeps it in its data directory.</summary>
     public string SigningKeyFile { get; set; } = "";
 
-    /// <summary>Has the password of <see cref="SigningKeyFile"/>, if that is encrypted.</summary>
-    public string KeyPasswordFile { get; set; } = "";
+    /// <summary>Of the signing key.</summary>
+    public KeyProtection KeyProtection { get; set; } = KeyProtection.None;
 }
 
 /// <summary>The member whose audit log it is.</summary>

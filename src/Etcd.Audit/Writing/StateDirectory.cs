@@ -20,7 +20,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
 
     /// <param name="given">The operator's key file; empty for the member's own, which is made if it is missing.</param>
     /// <exception cref="AuditException">The file holds no such key.</exception>
-    public SigningKey OpenKey(string given, string passwordFile)
+    public SigningKey OpenKey(string given, KeyProtection protection)
     {
         string path = KeyPath(folder, given);
         if (given.Length == 0 && !HasKey)
@@ -32,7 +32,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
             throw new AuditException($"the audit signing key {path} does not exist", fix);
         try
         {
-            return SigningKey.FromPem(new KeyDecryptor(path, passwordFile).Decrypt(TextFile.DecodePem(Read(path))))
+            return SigningKey.FromPem(protection.Decrypt(TextFile.DecodePem(Read(path)), path))
                 ?? throw new AuditException($"the audit signing key {path} is not an Ed25519 private key in PEM", fix);
         }
         catch (CryptographicException locked)

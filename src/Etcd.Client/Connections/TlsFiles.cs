@@ -11,7 +11,7 @@ namespace Etcd.Client.Connections;
 internal sealed class TlsFiles
 {
     private readonly string?[] _files;
-    private readonly KeyDecryptor _decryptor;
+    private readonly string? _passwordFile;
     private readonly Lock _lock = new();
     private byte[][] _read;
     private SslClientAuthenticationOptions _current;
@@ -19,9 +19,9 @@ internal sealed class TlsFiles
     /// <inheritdoc cref="EtcdClientOptions.WithTls"/>
     public TlsFiles(string? authorityFile, string? certificateFile, string? keyFile, string? keyPasswordFile)
     {
-        _decryptor = new KeyDecryptor(keyFile ?? "", keyPasswordFile, $"KeyPasswordFile or {KeyDecryptor.Flag}");
+        _passwordFile = keyPasswordFile;
         _files = [authorityFile, certificateFile, keyFile];
-        _current = TlsSettings.FromFiles(authorityFile, certificateFile, keyFile, _decryptor);
+        _current = TlsSettings.FromFiles(authorityFile, certificateFile, keyFile, _passwordFile);
         _read = ReadAll();
         Settings = new SslClientAuthenticationOptions
         {
@@ -48,7 +48,7 @@ internal sealed class TlsFiles
                 byte[][] present = ReadAll();
                 if (!present.Zip(_read).All(static pair => pair.First.AsSpan().SequenceEqual(pair.Second)))
                 {
-                    Volatile.Write(ref _current, TlsSettings.FromFiles(_files[0], _files[1], _files[2], _decryptor));
+                    Volatile.Write(ref _current, TlsSettings.FromFiles(_files[0], _files[1], _files[2], _passwordFile));
                     _read = present;
                 }
             }

@@ -12,11 +12,11 @@ internal static class TlsSettings
 {
     /// <summary>Trusts the authorities of this machine.</summary>
     public static SslClientAuthenticationOptions Default() =>
-        FromFiles(authorityFile: null, certificateFile: null, keyFile: null, decryptor: null);
+        FromFiles(authorityFile: null, certificateFile: null, keyFile: null, passwordFile: null);
 
     /// <inheritdoc cref="EtcdClientOptions.WithTls"/>
     public static SslClientAuthenticationOptions FromFiles(
-        string? authorityFile, string? certificateFile, string? keyFile, KeyDecryptor? decryptor)
+        string? authorityFile, string? certificateFile, string? keyFile, string? passwordFile)
     {
         if ((certificateFile is null) != (keyFile is null))
             throw new ArgumentException("A certificate needs a key, and a key needs a certificate.", certificateFile is null ? nameof(certificateFile) : nameof(keyFile));
@@ -30,17 +30,17 @@ internal static class TlsSettings
         if (certificateFile is not null)
         {
             X509Certificate2Collection chain = ReadCertificates(certificateFile);
-            tls.ClientCertificateContext = OwnCertificate.FromPem(Read(certificateFile), ReadKey(keyFile!, decryptor!));
+            tls.ClientCertificateContext = OwnCertificate.FromPem(Read(certificateFile), ReadKey(keyFile!, passwordFile));
             WeakIdentity.Allow(tls, chain);
         }
         return tls;
     }
 
-    private static string ReadKey(string file, KeyDecryptor decryptor)
+    private static string ReadKey(string file, string? passwordFile)
     {
         try
         {
-            return decryptor.Decrypt(Read(file));
+            return new KeyProtection(passwordFile ?? "", $"KeyPasswordFile or {KeyProtection.Flag}").Decrypt(Read(file), file);
         }
         catch (CryptographicException locked)
         {

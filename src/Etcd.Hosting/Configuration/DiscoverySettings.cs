@@ -1,3 +1,5 @@
+using Etcd.Cryptography.EncryptedKeys;
+
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>The <c>--discovery*</c> flags. Empty texts and lists mean "not given".</summary>
@@ -37,7 +39,7 @@ public sealed class DiscoverySettings
     public string KeyFile { get; set; } = "";
 
     /// <summary>Has the password of <see cref="KeyFile"/>, if that is encrypted.</summary>
-    internal string KeyPasswordFile { get; set; } = "";
+    internal KeyProtection KeyProtection { get; set; } = KeyProtection.None;
 
     public string TrustedCaFile { get; set; } = "";
 

@@ -1,5 +1,6 @@
 using Etcd.Api;
 using Etcd.Console;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc.Server;
@@ -311,9 +312,16 @@ public sealed class ServerOptions
     /// <summary>File with the passwords of encrypted private keys, one on each line: for TLS, tokens and the audit log.</summary>
     public string KeyPasswordFile
     {
-        get => Member.KeyPasswordFile;
-        set => Member.KeyPasswordFile = Member.Audit.KeyPasswordFile = Discovery.KeyPasswordFile =
-            ClientTls.Settings.KeyPasswordFile = PeerTls.Settings.KeyPasswordFile = value;
+        get => KeyProtection.PasswordPath;
+        set => KeyProtection = KeyProtection with { PasswordPath = value };
+    }
+
+    /// <summary>Shared by every reader of a private key.</summary>
+    internal KeyProtection KeyProtection
+    {
+        get => Member.KeyProtection;
+        set => Member.KeyProtection = Member.Audit.KeyProtection = Discovery.KeyProtection =
+            ClientTls.Settings.KeyProtection = PeerTls.Settings.KeyProtection = value;
     }
 
     /// <summary>Flags with which <c>etcdctl</c> reaches this server.</summary>

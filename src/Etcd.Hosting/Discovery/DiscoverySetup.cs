@@ -126,7 +126,7 @@ internal static class DiscoverySetup
                 {
                     ClientCertFile = flags.CertFile,
                     ClientKeyFile = flags.KeyFile,
-                    KeyPasswordFile = flags.KeyPasswordFile,
+                    KeyProtection = flags.KeyProtection,
                     TrustedCaFile = flags.TrustedCaFile,
                     IsSelfSigned = flags.SkipsTlsVerification, // What proves nothing is not verified.
                 },

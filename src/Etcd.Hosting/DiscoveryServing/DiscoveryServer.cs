@@ -32,7 +32,7 @@ public sealed class DiscoveryServer : IRunningServer
         ListenSockets sockets = ReservedListeners.Take(isShared: false, ("--addr", [options.Listen]));
         var registry = new MetricRegistry();
         ProcessMetrics.Register(registry);
-        var tls = new TlsSettings { KeyPasswordFile = options.KeyPasswordFile };
+        var tls = new TlsSettings { KeyProtection = new(options.KeyPasswordFile) };
         TlsPolicy own = TransportPolicies.LoadOne(tls with { CertFile = options.CertFile, KeyFile = options.KeyFile }, log);
         TlsPolicy backing = TransportPolicies.LoadOne(
             tls with

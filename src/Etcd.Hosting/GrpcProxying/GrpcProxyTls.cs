@@ -25,7 +25,7 @@ internal sealed class GrpcProxyTls : IDisposable
         {
             ClientCertFile = settings.Cert,
             ClientKeyFile = settings.Key,
-            KeyPasswordFile = settings.KeyPasswordFile,
+            KeyProtection = new(settings.KeyPasswordFile),
             TrustedCaFile = settings.Discovery.TrustedCaFile,
         };
         _members = Load(
@@ -73,7 +73,7 @@ internal sealed class GrpcProxyTls : IDisposable
         {
             CertFile = settings.ListenCert,
             KeyFile = settings.ListenKey,
-            KeyPasswordFile = settings.KeyPasswordFile,
+            KeyProtection = new(settings.KeyPasswordFile),
             TrustedCaFile = settings.ListenCa,
             CrlFile = settings.ListenCrl,
             CipherSuites = settings.CipherSuites,

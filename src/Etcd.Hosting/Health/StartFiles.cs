@@ -71,7 +71,6 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             bool hasPeers = member.Cluster.Current.Members.Count > 1;
             string? wrongPeerName = CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
             CheckChangedKey(next);
-            CheckTokenKeys(next);
             if (!hasPeers)
                 return null;
             if (next.Member.ForceNewCluster)
@@ -157,7 +156,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
 
     /// <summary>Throws what a start would.</summary>
     /// <returns>Why the peer certificate covers no peer URL, which a start accepts; otherwise null.</returns>
-    public static string? CheckFiles(ServerOptions next, bool peersShareFiles)
+    public static string? CheckFiles(ServerOptions next, bool peersShareFiles, Logger? log = null)
     {
         if (next.CaDir.Length > 0)
             MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
@@ -171,19 +170,18 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             if (next.AuditPolicyFile.Length > 0)
                 PolicyFile.Read(next.AuditPolicyFile);
         }
-        foreach (string path in TokenKeysOf(next))
-            File.OpenHandle(path).Dispose();
+        CheckTokenKeys(next, log ?? Logger.None);
         return wrongPeerName;
     }
 
     private static IEnumerable<string> TokenKeysOf(ServerOptions next) =>
         MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key="));
 
-    private static void CheckTokenKeys(ServerOptions next)
+    private static void CheckTokenKeys(ServerOptions next, Logger log)
     {
         // A pipe cannot be read twice.
         if (!TokenKeysOf(next).Any(static path => FileStatus.Read(path) is { IsStream: true }))
-            TokenSetting.Check(next.AuthToken, next.KeyPasswordFile, Logger.None);
+            TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
     }
 
     /// <summary>To change the key, an operator edits this setting and restarts the member.</summary>

@@ -21,7 +21,7 @@ internal static class V2ProxyTls
             Side = shown.Settings.Side,
             ClientCertFile = hasDialPair ? shown.ClientCertFile : shown.CertFile,
             ClientKeyFile = hasDialPair ? shown.ClientKeyFile : shown.KeyFile,
-            KeyPasswordFile = options.KeyPasswordFile,
+            KeyProtection = options.KeyProtection,
             TrustedCaFile = client.TrustedCaFile.Length > 0 ? client.TrustedCaFile : peer.TrustedCaFile,
             CipherSuites = options.CipherSuites,
             MinVersion = options.TlsMinVersion,

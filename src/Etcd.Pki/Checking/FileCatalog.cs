@@ -92,7 +92,7 @@ internal sealed class FileCatalog
     {
         try
         {
-            Keys.Add(new KeyFile(path, PrivateKeyReader.Read(new KeyDecryptor(path, _passwordFile).Decrypt(text))));
+            Keys.Add(new KeyFile(path, PrivateKeyReader.Read(new KeyProtection(_passwordFile ?? "").Decrypt(text, path))));
         }
         catch (CryptographicException locked)
         {

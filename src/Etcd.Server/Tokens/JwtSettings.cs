@@ -19,7 +19,7 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromMinutes(5);
 
     /// <exception cref="BootException">An option is wrong, or a key cannot be used.</exception>
-    public static JwtSettings Read(IReadOnlyDictionary<string, string> options, string keyPasswordFile, Logger log)
+    public static JwtSettings Read(IReadOnlyDictionary<string, string> options, KeyProtection protection, Logger log)
     {
         (byte[] publicKey, byte[] privateKey, TimeSpan ttl, string method) = Load(options, log);
         string[] unknown = [.. options.Keys.Where(static key => !s_known.Contains(key)).Order(StringComparer.Ordinal)];
@@ -27,8 +27,8 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
             log.Warn("unknown JWT options", ("keys", unknown));
         string pem = TextFile.DecodePem(privateKey);
         // The secret of an HMAC is the file's bytes, whatever they look like.
-        if (!method.StartsWith("HS", StringComparison.Ordinal) && KeyDecryptor.IsEncrypted(pem))
-            privateKey = Decrypt(pem, options[PrivateKeyOption], keyPasswordFile);
+        if (!method.StartsWith("HS", StringComparison.Ordinal) && KeyProtection.IsEncrypted(pem))
+            privateKey = Decrypt(pem, options[PrivateKeyOption], protection);
         JwtKey key = JwtKey.Open(method, publicKey, privateKey);
         if (key.Warning is { } warning)
             log.Warn("problem with the keys of --auth-token", ("error", warning));
@@ -51,11 +51,11 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
             : throw Problem(log, "auth: invalid auth signature method", $"; sign-method is one of {JwtKey.MethodNames}");
     }
 
-    private static byte[] Decrypt(string pem, string path, string passwordFile)
+    private static byte[] Decrypt(string pem, string path, KeyProtection protection)
     {
         try
         {
-            return Encoding.ASCII.GetBytes(new KeyDecryptor(path, passwordFile).Decrypt(pem));
+            return Encoding.ASCII.GetBytes(protection.Decrypt(pem, path));
         }
         catch (CryptographicException locked)
         {

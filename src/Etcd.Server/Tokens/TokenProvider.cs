@@ -1,3 +1,4 @@
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
@@ -15,7 +16,7 @@ internal abstract class TokenProvider : IAuthTokens
     /// <exception cref="BootException">The options make no sense, or a key cannot be used.</exception>
     public static TokenProvider Open(
         string specification, TimeSpan simpleTtl, TimeProvider clock, Logger log, long maxSimpleBytes = long.MaxValue,
-        string keyPasswordFile = "")
+        KeyProtection? protection = null)
     {
         if (specification.Length == 0)
             return new NoTokens();
@@ -26,7 +27,7 @@ internal abstract class TokenProvider : IAuthTokens
                 log.Warn("simple token is not cryptographically signed");
                 return new SimpleTokens(clock, simpleTtl, maxSimpleBytes);
             case "jwt":
-                return JwtSettings.Read(options, keyPasswordFile, log).Open(clock, log);
+                return JwtSettings.Read(options, protection ?? KeyProtection.None, log).Open(clock, log);
             default:
                 log.Warn("unknown token type", ("type", type), ("error", InvalidOptions));
                 throw Refuse($"--auth-token: token type \"{type}\" is none of simple, jwt");

@@ -1,3 +1,4 @@
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 
 namespace Etcd.Server.Tokens;
@@ -6,9 +7,9 @@ namespace Etcd.Server.Tokens;
 public static class TokenSetting
 {
     /// <summary>Throws and logs what a start would. The default is passed over, because every start warns of it.</summary>
-    public static void Check(string specification, string keyPasswordFile, Logger log)
+    public static void Check(string specification, KeyProtection protection, Logger log)
     {
         if (specification != "simple")
-            TokenProvider.Open(specification, TimeSpan.FromMinutes(1), TimeProvider.System, log, keyPasswordFile: keyPasswordFile);
+            TokenProvider.Open(specification, TimeSpan.FromMinutes(1), TimeProvider.System, log, protection: protection);
     }
 }

@@ -27,12 +27,12 @@ internal enum OwnUse
 /// <param name="keyFile">The key's file and the flag that named it.</param>
 /// <param name="use">What the other side will demand of it.</param>
 internal sealed class IdentityReader(
-    NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null, string passwordFile = "")
+    NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null, KeyProtection? protection = null)
 {
     private const string WrongUsage = "x509: certificate specifies an incompatible key usage";
     private const string UnreadableKey = "tls: failed to parse private key";
 
-    private readonly KeyDecryptor _decryptor = new(keyFile.Path, passwordFile);
+    private readonly KeyProtection _protection = protection ?? KeyProtection.None;
     private X509Certificate2? _inUse;
 
     /// <exception cref="TlsConfigException">The files are not a usable pair.</exception>
@@ -51,8 +51,8 @@ internal sealed class IdentityReader(
         var identity = new Identity(leaf, [.. chain.Skip(1)], key);
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
-        if (passwordFile.Length > 0 && !KeyDecryptor.IsEncrypted(keyPem))
-            log?.Warn($"--{KeyDecryptor.Flag} is set, but this key is not encrypted", ("path", keyFile.Path));
+        if (_protection.PasswordPath.Length > 0 && !KeyProtection.IsEncrypted(keyPem))
+            log?.Warn($"--{KeyProtection.Flag} is set, but this key is not encrypted", ("path", keyFile.Path));
         _inUse = leaf;
         return identity;
     }
@@ -106,7 +106,7 @@ internal sealed class IdentityReader(
         }
         try
         {
-            return PrivateKeyReader.Read(_decryptor.Decrypt(text));
+            return PrivateKeyReader.Read(_protection.Decrypt(text, keyFile.Path));
         }
         catch (CryptographicException locked)
         {

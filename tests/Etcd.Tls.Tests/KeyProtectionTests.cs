@@ -7,7 +7,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Tls.Tests;
 
-public sealed class KeyDecryptorTests : IDisposable
+public sealed class KeyProtectionTests : IDisposable
 {
     private const string Password = " sécret ";
 
@@ -69,9 +69,9 @@ public sealed class KeyDecryptorTests : IDisposable
     public void BadPasswordFile_IsExplained_WithoutItsContent(string file, string text)
     {
         File.WriteAllText(PasswordFile, Password.Trim());
-        var decryptor = new KeyDecryptor("a key.pem", file.Replace("FOLDER", _pki.Folder, StringComparison.Ordinal));
+        var decryptor = new KeyProtection(file.Replace("FOLDER", _pki.Folder, StringComparison.Ordinal));
 
-        string message = Assert.Throws<CryptographicException>(() => decryptor.Decrypt(NewEncryptedKey())).Message;
+        string message = Assert.Throws<CryptographicException>(() => decryptor.Decrypt(NewEncryptedKey(), "a key.pem")).Message;
 
         Assert.Contains(text, message, StringComparison.Ordinal);
         Assert.DoesNotContain(Password.Trim(), message, StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public sealed class KeyDecryptorTests : IDisposable
         for (int at = pem.IndexOf('\n', StringComparison.Ordinal); at < pem.Length - 4; at++)
         {
             foreach (string damaged in (string[])[pem[..at], pem.Remove(at, 4)])
-                Assert.Throws<CryptographicException>(() => new KeyDecryptor("key.pem", PasswordFile).Decrypt(damaged));
+                Assert.Throws<CryptographicException>(() => new KeyProtection(PasswordFile).Decrypt(damaged, "key.pem"));
         }
     }
 
@@ -96,7 +96,7 @@ public sealed class KeyDecryptorTests : IDisposable
     {
         string pem = $"{File.ReadAllText(_pki.Issue().Key)}\n{NewEncryptedKey()}";
 
-        Assert.Equal(pem, new KeyDecryptor("key.pem", passwordFile: null).Decrypt(pem));
+        Assert.Equal(pem, KeyProtection.None.Decrypt(pem, "key.pem"));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class KeyDecryptorTests : IDisposable
         string plain = File.ReadAllText(_pki.Issue().Key), old = OpenSsl("ec -aes128 -passout pass:secret", plain);
         string path = _pki.Write("old.pem", old);
 
-        string advice = Assert.Throws<CryptographicException>(() => new KeyDecryptor(path, PasswordFile).Decrypt(old)).Message;
+        string advice = Assert.Throws<CryptographicException>(() => new KeyProtection(PasswordFile).Decrypt(old, path)).Message;
         OpenSsl($"{advice.Split(": openssl ")[1]} -passin pass:secret -passout pass:secret");
 
         AssertOpens(plain, File.ReadAllText(path + ".p8"));
@@ -118,7 +118,7 @@ public sealed class KeyDecryptorTests : IDisposable
     {
         File.WriteAllText(PasswordFile, "wrong");
         string pem = NewEncryptedKey(iterations: 100_000);
-        string Decrypt() => new KeyDecryptor("key.pem", PasswordFile).Decrypt(pem);
+        string Decrypt() => new KeyProtection(PasswordFile).Decrypt(pem, "key.pem");
         TimeSpan TimeFailure()
         {
             long start = Stopwatch.GetTimestamp();
@@ -130,7 +130,7 @@ public sealed class KeyDecryptorTests : IDisposable
         File.WriteAllText(PasswordFile, Password);
 
         Assert.InRange(quickest, TimeSpan.Zero, first / 10);
-        Assert.False(KeyDecryptor.IsEncrypted(Decrypt()));
+        Assert.False(KeyProtection.IsEncrypted(Decrypt()));
     }
 
     public void Dispose() => _pki.Dispose();
@@ -143,7 +143,7 @@ public sealed class KeyDecryptorTests : IDisposable
     private void AssertOpens(string plain, string encrypted)
     {
         using PrivateKey expected = PrivateKeyReader.Read(plain);
-        using PrivateKey opened = PrivateKeyReader.Read(new KeyDecryptor("key.pem", PasswordFile).Decrypt(encrypted));
+        using PrivateKey opened = PrivateKeyReader.Read(new KeyProtection(PasswordFile).Decrypt(encrypted, "key.pem"));
         Assert.Equal(expected.ToPem(), opened.ToPem());
     }
 }

@@ -4,12 +4,10 @@ using Etcd.Foundation;
 
 namespace Etcd.Cryptography.EncryptedKeys;
 
-/// <summary>Decrypts one key file with the passwords of a password file (docs/secure/key-passwords.md). Not thread-safe.</summary>
-/// <remarks>It remembers the last key that it has opened, so a renewed certificate needs no password.</remarks>
-/// <param name="keyPath">For messages.</param>
-/// <param name="passwordFile">Null or empty if none was given. It is read only for an encrypted key.</param>
-/// <param name="setting">What the user sets to name a password file.</param>
-public sealed class KeyDecryptor(string keyPath, string? passwordFile, string setting = "--" + KeyDecryptor.Flag)
+/// <summary>How a program's private keys are encrypted on disk (docs/secure/key-passwords.md). Thread-safe.</summary>
+/// <param name="PasswordPath">Empty if no password file was given. It is read only for an encrypted key.</param>
+/// <param name="Setting">What the user sets to name a password file.</param>
+public sealed record KeyProtection(string PasswordPath, string Setting = "--" + KeyProtection.Flag)
 {
     /// <summary>The flag has this name in every program.</summary>
     public const string Flag = "key-password-file";
@@ -20,7 +18,7 @@ public sealed class KeyDecryptor(string keyPath, string? passwordFile, string se
     /// <summary>Key derivation is slow by design. A member checks its files twice a minute, and a rejected key at each handshake.</summary>
     private static readonly ConcurrentDictionary<(string Pem, string Passwords), byte[]?> s_results = new();
 
-    private (string Pem, string Plain)? _opened;
+    public static KeyProtection None { get; } = new("");
 
     /// <summary>Whether the first private key of a PEM text is encrypted.</summary>
     public static bool IsEncrypted(string pem) => pem.Split("PRIVATE KEY-----", 3) is [var before, var body, ..]
@@ -28,21 +26,15 @@ public sealed class KeyDecryptor(string keyPath, string? passwordFile, string se
 
     /// <returns>The key in plain PEM. A text without an encrypted key is returned as it is.</returns>
     /// <exception cref="CryptographicException">The message continues a sentence that begins with the key's file.</exception>
-    public string Decrypt(string pem)
-    {
-        if (!IsEncrypted(pem))
-            return pem;
-        if (_opened?.Pem != pem)
-            _opened = (pem, PemEncoding.WriteString("PRIVATE KEY", TryPasswords(pem)));
-        return _opened.Value.Plain;
-    }
+    public string Decrypt(string pem, string keyPath) =>
+        IsEncrypted(pem) ? PemEncoding.WriteString("PRIVATE KEY", TryPasswords(pem, keyPath)) : pem;
 
-    private byte[] TryPasswords(string pem)
+    private byte[] TryPasswords(string pem, string keyPath)
     {
-        byte[] der = Decode(pem);
-        if (string.IsNullOrEmpty(passwordFile))
-            throw new CryptographicException($"is encrypted: write its password into a file, and name that file with {setting}");
-        byte[] passwords = PasswordFile.Read(passwordFile);
+        byte[] der = Decode(pem, keyPath);
+        if (PasswordPath.Length == 0)
+            throw new CryptographicException($"is encrypted: write its password into a file, and name that file with {Setting}");
+        byte[] passwords = PasswordFile.Read(PasswordPath);
         (string, string) input = (pem, Convert.ToHexString(passwords));
         if (!s_results.TryGetValue(input, out byte[]? plain))
         {
@@ -52,18 +44,18 @@ public sealed class KeyDecryptor(string keyPath, string? passwordFile, string se
                 .FirstOrDefault(static key => key is not null);
         }
         return plain ?? throw new CryptographicException(
-            $"is encrypted, and no line of {passwordFile} opens it: add its password as a line, where spaces count too. A pipe or a "
+            $"is encrypted, and no line of {PasswordPath} opens it: add its password as a line, where spaces count too. A pipe or a "
             + "credential of systemd changes only with a restart. If the password is right, the key is damaged or has an outdated cipher; "
             + $"test it with: openssl pkey -noout -in {PosixShell.Quote(keyPath)}");
     }
 
-    private byte[] Decode(string pem)
+    private byte[] Decode(string pem, string keyPath)
     {
         int start = pem.IndexOf(Begin, StringComparison.Ordinal);
         if (start < 0 && pem.Contains(LegacyHeader, StringComparison.Ordinal))
         {
             throw new CryptographicException(
-                $"is encrypted in OpenSSL's old format, and {setting} needs PKCS#8. Convert it, and use the new file: "
+                $"is encrypted in OpenSSL's old format, and {Setting} needs PKCS#8. Convert it, and use the new file: "
                 + $"openssl pkcs8 -topk8 -in {PosixShell.Quote(keyPath)} -out {PosixShell.Quote(keyPath + ".p8")}");
         }
         return start >= 0 && PemEncoding.TryFind(pem.AsSpan(start), out PemFields block) && block.Location.Start.Value == 0

@@ -79,7 +79,10 @@ internal sealed class ApiClient(World world, string name)
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
         call.Send(request);
         call.Send(null);
+        HashSet<SimCall> open = machine.Ports.OpenCalls;
+        open.Add(call);
         GrpcStatus status = await RunTimedAsync(machine, method, request, call);
+        open.Remove(call);
         EtcdError? error = status.IsOk ? null : new EtcdError(status.Code, status.Message);
         IMessage? whole = error is not null ? null : response is RangeStreamResponse merged ? merged.RangeResponse : response;
         if (world.Scheduler.Trace.HasText)

@@ -3,6 +3,7 @@ using Etcd.Protocol.Certificates;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
+using Etcd.Simulation.Clients;
 using Etcd.Simulation.Network;
 
 namespace Etcd.Simulation.Cluster;
@@ -16,6 +17,9 @@ internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line) : IP
 
     /// <summary>Made at the first call of a client.</summary>
     public EtcdApi? Api { get; set; }
+
+    /// <summary>The requests that wait for their last response.</summary>
+    public HashSet<SimCall> OpenCalls { get; } = [];
 
     /// <summary>Gives the settings what the machine has for this run: threads and keys.</summary>
     public required Func<MemberOptions, MemberOptions> Complete { get; init; }

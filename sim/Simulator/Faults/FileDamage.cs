@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Server.Boot;
+using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
@@ -15,6 +16,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(300);
 
     private long _passesNeeded;
+    private SimCall[]? _olderCalls;
 
     /// <returns>False if the cluster could not be expected to survive it now.</returns>
     public bool TryBegin()
@@ -89,6 +91,9 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         return other;
     }
 
+    /// <summary>A slow reader keeps pages that the database has freed since, and that the scrubber skips.</summary>
+    private bool HasOlderCalls() => target.Ports!.OpenCalls.Overlaps(_olderCalls ??= [.. target.Ports.OpenCalls]);
+
     private void Clean()
     {
         target.HasDamage = false;
@@ -107,7 +112,8 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
             return;
         }
         _passesNeeded = target.Running is null ? 2 : _passesNeeded;
-        if (target.Running is { IsReady: true, Damage: { IsDamaged: false } status } && status.ScrubPasses >= _passesNeeded)
+        if (target.Running is { IsReady: true, Damage: { IsDamaged: false } status } && status.ScrubPasses >= _passesNeeded
+            && !HasOlderCalls())
             Clean();
         else if (target.IsWanted)
             world.At(world.Scheduler.Now + s_look, "look after the damaged member", LookAfter);

@@ -66,6 +66,8 @@ archive:
 encryption:
   # A Secret whose key "key" has 64 hexadecimal digits switches encryption at rest on. Keep a copy outside Kubernetes.
   secret: ""
+  # true stores the private keys on the volumes encrypted under that key. Only false stores sealed keys in plain text again.
+  sealKeys: null
 
 audit:
   # Writes the audit log to the pod's standard output.

@@ -1,6 +1,7 @@
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server;
@@ -20,6 +21,17 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
     /// <inheritdoc cref="AdmissionOptions.ReadSettings"/>
     public Func<ClusterSettings> ReadSharedSettings { get; init; } = static () => new();
 
+    /// <summary>The keys of the audit log and of tokens, as far as the member may seal them.</summary>
+    public IReadOnlyList<string> OtherKeyFiles { get; init; } = [];
+
+    /// <summary>Null without a folder for root, and on a simulated disk.</summary>
+    public RootKeyLink? RootLink { get; init; }
+
+    /// <summary>The first step of each start.</summary>
+    /// <inheritdoc cref="SealedStart.RunAsync" path="/exception"/>
+    public Task OpenKeysAsync(MemberRun run, IFileSystem files, MemberOptions options) =>
+        new SealedStart(this).RunAsync(hasData: files.FileExists(options.DatabasePath), run.Stopping);
+
     /// <summary>Brings the certificates up to date before anything reads them, and keeps them so during the run.</summary>
     /// <returns>The settings, with an archive that also keeps the CAs.</returns>
     /// <exception cref="BootException">The folder of the CAs does not exist. After any other failure the member runs with the
@@ -33,6 +45,7 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
         {
             Archive = options.Archive with { Setup = new SetupSource(keeper, ReadSharedSettings).Describe },
             FindCertificateFailure = () => keeper.Failure?.ToString(),
+            ResealKeys = Certificates.Files.Protection.Seals ? new MemberKeyFiles(this).Reseal : null,
         };
     }
 

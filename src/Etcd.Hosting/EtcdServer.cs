@@ -91,6 +91,7 @@ public sealed class EtcdServer : IRunningServer
         ServiceVariables.Export(_options.Variables);
         ObjectStores.SharesProcess = !_options.OwnsProcess;
         await using var server = new Lifetime();
+        EncryptionSetup.AddSeal(_options, _log);
         deployment ??= Deployments.Choose(_options, server, _log);
         // An address that cannot be used shows before the deployment joins a cluster or writes certificates.
         if (deployment is not PlainDeployment)

@@ -42,7 +42,10 @@ internal static class KeyFlag
         Terminal terminal, string given, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null)
     {
         string?[] choices = [given, terminal.Environment.GetValueOrDefault(Variable), ofMember];
-        return new KeySources(name => terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name))
-            .Open(choices.FirstOrDefault(static choice => !string.IsNullOrEmpty(choice)) ?? "");
+        return SourcesFor(terminal, memberVariables).Open(choices.FirstOrDefault(static choice => !string.IsNullOrEmpty(choice)) ?? "");
     }
+
+    /// <inheritdoc cref="Read" path="/param"/>
+    public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) =>
+        new(name => terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name));
 }

@@ -7,6 +7,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Workers;
 using Etcd.Store.AtRest;
@@ -239,6 +240,9 @@ public sealed record MemberOptions
 
     /// <summary>Of the private key in <see cref="AuthToken"/>.</summary>
     public KeyProtection KeyProtection { get; set; } = KeyProtection.None;
+
+    /// <summary>Null without <c>--seal-keys</c>.</summary>
+    public ResealKeys? ResealKeys { get; init; }
 
     /// <summary>Idle time that ends a simple token.</summary>
     public TimeSpan TokenTtl { get; set; } = TimeSpan.FromSeconds(300);

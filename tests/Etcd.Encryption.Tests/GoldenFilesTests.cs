@@ -1,3 +1,5 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
@@ -71,6 +73,19 @@ public sealed class GoldenFilesTests
         var check = new ArchiveCheck((await Timeline.ReadAllAsync(store, default)).Single(), progress: null);
         Assert.Empty(await check.RunAsync(default));
         Assert.Equal(5, check.Undecrypted);
+    }
+
+    [Theory]
+    [MemberData(nameof(KeyFiles))]
+    public void SealedKey_IsThatOfItsCertificate(string keyFile)
+    {
+        using Keyring keys = Open(keyFile);
+        var seal = new KeySeal(keys, isOn: false, TimeProvider.System) { MayBlock = true };
+
+        string key = Encoding.ASCII.GetString(seal.Open(File.ReadAllBytes(Golden("sealed/peer-key.pem")), "key"));
+
+        using var pair = X509Certificate2.CreateFromPem(File.ReadAllText(Golden("sealed/peer.pem")), key);
+        Assert.True(pair.HasPrivateKey);
     }
 
     private static string Golden(string name) => Path.Combine(AppContext.BaseDirectory, "Golden", "version-1", name);

@@ -95,6 +95,25 @@ public sealed class AdoptTests
     }
 
     [Fact]
+    public async Task Member_AdoptedWithSealKeys_GetsNoPlainCopies_AndUnsealsBeforeItGoesBack()
+    {
+        const string Adopt = "etcd adopt --config-file a/etcd.yaml --yes", Seal = $"{Adopt} --ca-key ca --dir managed --seal-keys";
+        using var site = new Machines();
+        await site.RunAsync("etcdctl pki up --members a=$NET.1 --out . --in-place");
+        await site.StartAsync("a");
+        await site.FailAsync(Seal, "--encryption-key");
+
+        await site.RunAsync($"echo encryption-key: file:$PWD/key >>a/etcd.yaml; {Seal} && ! grep -r 'PRIVATE KEY' managed", "stay plain");
+        await site.RestartAsync("a");
+        await site.RunAsync(As("managed", "put k v"));
+
+        await site.FailAsync($"{Adopt} --undo", "set seal-keys to false");
+        await site.RunAsync("sed -i 's/^seal-keys.*/seal-keys: false/' a/etcd.yaml");
+        await site.RestartAsync("a");
+        await site.RunAsync($"{Adopt} --undo && ! grep ^seal-keys a/etcd.yaml");
+    }
+
+    [Fact]
     public async Task Ca_WithNameConstraints_IsRejected()
     {
         using var site = new Machines();

@@ -9,7 +9,6 @@ internal sealed class Machines : IDisposable
 {
     private static int s_networks;
 
-    private readonly TempDirectory _folder = new();
     private readonly Dictionary<string, Daemon> _running = [];
     private readonly Shell _shell;
 
@@ -25,17 +24,20 @@ internal sealed class Machines : IDisposable
             ["NET"] = $"127.0.{Interlocked.Increment(ref s_networks)}",
             ["URL"] = $"file://{PathOf("archive")}",
             ["KEY"] = $"--encryption-key=file:{PathOf("key")}",
+            ["RUNTIME_DIRECTORY"] = Directory.CreateDirectory($"/dev/shm/etcd-test-{Guid.NewGuid():N}").FullName,
             ["AWS_EC2_METADATA_DISABLED"] = "true",
             ["CHECK_ETCD_THREADS"] = "1",
             ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
         };
-        _shell = new Shell(_folder.Path, Variables) { ServerFilter = serverFilter ?? SystemCallFilter.OfUnit };
+        _shell = new Shell(Folder.Path, Variables) { ServerFilter = serverFilter ?? SystemCallFilter.OfUnit };
     }
 
     /// <summary>Of each command and server from now on.</summary>
     public Dictionary<string, string> Variables { get; }
 
-    public string PathOf(string name) => _folder.Combine(name);
+    public TempDirectory Folder { get; } = new();
+
+    public string PathOf(string name) => Folder.Combine(name);
 
     public string Read(string name) => File.ReadAllText(PathOf(name));
 
@@ -128,6 +130,7 @@ internal sealed class Machines : IDisposable
     {
         foreach (Daemon server in _running.Values)
             server.Dispose();
-        _folder.Dispose();
+        Directory.Delete(Variables["RUNTIME_DIRECTORY"], recursive: true);
+        Folder.Dispose();
     }
 }

@@ -15,7 +15,7 @@ public sealed class SettingsTests
         ("the machine decides them", "Name DataDirectory PeerUrls ClientUrls InitialCluster InitialClusterToken JoinExisting Executor"),
         ("World draws it for each machine", "WalDirectory"),
         ("the plan decides them for the cluster", "Archive Autopilot Audit Keys ForceNewCluster"),
-        ("the deployment decides them", "AssignedId Advice DiscardsUnusedLog HasServed MovedFrom FindCertificateFailure"),
+        ("the deployment decides them", "AssignedId Advice DiscardsUnusedLog HasServed MovedFrom FindCertificateFailure ResealKeys"),
         ("they need what is not simulated", "ClusterDiscovery ReadCpuLimit AuthToken KeyProtection LeaseClock"),
         ("they give up a promise that is checked", "UnsafeNoFsync StrictReconfigCheck"),
         ("they change only messages or costs", "WarningApplyDuration ClientToolFlags BcryptCost"),

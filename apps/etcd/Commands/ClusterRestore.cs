@@ -52,6 +52,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             ArchiveUrl = from.IsArchive ? from.Source : null,
             MakesNew = from.MakesCas,
             CopyFolder = from.CaFolder,
+            Files = SetupKeys.FilesFor(_keys, seals: false),
         };
         RestoreSource source = RestoreFlags.ReadSource(run, from.Source, from.Moment, _store);
         var request = new RestoreJobRequest(source, folder.DataDirectory, NewMembers.Alone(self))
@@ -183,6 +184,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         {
             SharedSettings.ArchiveUrl or SharedSettings.Key => false,
             SharedSettings.RecoveryKey => !keys.IsEmpty && setup.Authority.Length > 0,
+            SharedSettings.SealKeys => !keys.IsEmpty,
             "client-crl-file" or "peer-crl-file" => !from.MakesCas,
             _ => ArchiveUrl.Length > 0 || !flag.StartsWith("archive-", StringComparison.Ordinal),
         };

@@ -1,9 +1,10 @@
+using System.Net.Security;
 using Etcd.Client;
-using Etcd.Enrollment.Authority;
+using Etcd.Cryptography.Certificates;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
-using Etcd.Pki.Managed;
 using Etcd.Protocol.Rpc;
 using static Etcd.Pki.Text.ShellWord;
 
@@ -51,7 +52,7 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         string[] written = [folder.Settings.Path, folder.ClientFile, .. folder.IsPackaged ? [PackagedService.DropIn] : (string[])[]];
         if (written.FirstOrDefault(static path => !File.Exists(path)) is { } missing)
             throw new JoinException($"this machine was set up as a member, but {missing} is missing", $"put it back; or {JoinAgain}");
-        _ = AuthorityFolder.Read(folder.Layout.AuthorityFolder, ManagedFiles.Real);
+        _ = folder.ReadCas();
     }
 
     private void CheckSettings()
@@ -114,9 +115,18 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
 
     private async Task<MemberListResponse> AskAsync(string endpoint, CancellationToken cancellationToken)
     {
-        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = s_askLimit }
-            .UseTls(folder.Layout.ClientTrustFile, folder.Layout.Client.Certificate, folder.Layout.Client.Key));
+        using var client = new EtcdClient(AsRoot(new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = s_askLimit }));
         return await client.Cluster.ListAsync(isSerializable: false, cancellationToken);
+    }
+
+    /// <summary>A member that has not started since the last boot has only the sealed form of root's key.</summary>
+    private EtcdClientOptions AsRoot(EtcdClientOptions options)
+    {
+        PairPath root = folder.Layout.Client;
+        string key = folder.OpenFiles().ReadSecretText(File.Exists(root.SealedKey) ? root.SealedKey : root.Key);
+        SslClientAuthenticationOptions tls = options.WithTls(folder.Layout.ClientTrustFile).Tls!;
+        tls.ClientCertificateContext = OwnCertificate.FromPem(InputFile.ReadText(root.Certificate), key);
+        return options with { Tls = tls };
     }
 
     private JoinException OtherCluster() => new(

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Etcd.Cli;
 using Etcd.Cryptography;
+using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration;
@@ -71,6 +72,9 @@ internal static class InitCommand
             await restore.OpenAsync(self);
         else if (run.Flags.IsOn(PlanFlags.IfNeeded))
             await RejectUsedArchiveAsync(own, folder, run);
+        // A key that cannot seal shows before anything is written.
+        if (restore is null && folder.OpenFiles().Protection.Seal is KeySeal { IsOn: true } seal)
+            seal.EnsureKey(run.Interrupted);
         // What an interrupted restore has left is moved aside.
         if (from is null || record is null)
             setup.CheckNoData();

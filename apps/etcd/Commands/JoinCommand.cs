@@ -116,6 +116,21 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         }
     }
 
+    /// <summary>Keys that were sealed under a wrong key would be lost when the operator corrects it.</summary>
+    private void CheckSealingKey(JoinResponse welcome)
+    {
+        try
+        {
+            if (Folder.OpenFiles().Protection.Seal is KeySeal { IsOn: true } seal && !welcome.WrappedKey.IsEmpty)
+                seal.Keys.Open(welcome.WrappedKey.Span, "the cluster's data", run.Interrupted);
+        }
+        catch (KeyException failure)
+        {
+            throw new JoinException(
+                $"cannot seal the new member's keys: {failure.Message}", $"{failure.Fix}; then repeat this command with the same token");
+        }
+    }
+
     /// <summary>A rejection leaves the folder as it was.</summary>
     private async Task<JoinResponse> EnterAsync(string token, Invitation invitation, MemberRecord? record, CancellationToken cancellation)
     {
@@ -129,6 +144,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             PeerUrls = { Folder.PeerUrl },
             Attempt = ByteString.CopyFromUtf8(attempt),
             TakesFiles = true,
+            CanSeal = true,
         };
         try
         {
@@ -155,9 +171,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         own["initial-cluster-state"] = "existing";
         var shared = new ClusterSettings { Flags = welcome.Settings, Files = welcome.Files, Variables = welcome.Variables };
         _setup.ChangeSettings(merge => merge.Apply(own, shared));
-        // The disk of the member that is replaced may have been lost to somebody, so its keys are not certified again.
-        foreach (string key in Directory.GetFiles(Folder.SslFolder, "*.pem").Append(Folder.Layout.Client.Key).Where(File.Exists))
-            File.Delete(key);
+        CheckSealingKey(welcome);
         IEnumerable<string> endpoints =
             welcome.Members.Where(static other => !other.IsLearner).SelectMany(static other => other.ClientURLs);
         Folder.WriteCertificates(ClusterAuthority.Parse(welcome.Authority), welcome.MemberId, endpoints);

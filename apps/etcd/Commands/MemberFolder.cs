@@ -1,6 +1,8 @@
+using Etcd.Cli;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Sealing;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -19,11 +21,12 @@ internal sealed class MemberFolder
 
     private readonly MemberPlan _plan;
     private readonly ClusterMember _member;
+    private readonly Terminal _terminal;
 
     /// <exception cref="JoinException">The plan is incomplete.</exception>
-    public MemberFolder(MemberPlan plan)
+    public MemberFolder(MemberPlan plan, Terminal terminal)
     {
-        (_plan, _member) = (plan, plan.Check());
+        (_plan, _member, _terminal) = (plan, plan.Check(), terminal);
         Layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(IsPackaged ? PackagedService.Folder : plan.Directory));
     }
 
@@ -85,9 +88,15 @@ internal sealed class MemberFolder
 
     public OperatorEndpoints Endpoints => new(Layout.ClientFolder);
 
+    /// <summary>By the settings as the file and the flags have them at this moment.</summary>
+    /// <inheritdoc cref="SetupKeys.FilesFor(IReadOnlyDictionary{string, string}, Terminal)" path="/exception"/>
+    public ManagedFiles OpenFiles() =>
+        SetupKeys.FilesFor(_plan.Settings.UnionBy(Settings.Values, static each => each.Key).ToDictionary(), _terminal);
+
+    public ClusterAuthority ReadCas() => AuthorityFolder.Read(Layout.AuthorityFolder, OpenFiles());
+
     /// <summary>Whether the token is from a cluster with the CAs in this folder.</summary>
-    public bool HasCaOf(Invitation invitation) => AuthorityFolder.Read(Layout.AuthorityFolder, ManagedFiles.Real).Trusted
-        .Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
+    public bool HasCaOf(Invitation invitation) => ReadCas().Trusted.Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
 
     /// <summary>By flag: who and where the member is, and what else the command was told.</summary>
     public Dictionary<string, string> OwnSettings()
@@ -111,7 +120,7 @@ internal sealed class MemberFolder
         return settings;
     }
 
-    /// <summary>Makes keys where there are none, and the certificates and <c>etcdctl.env</c> anew.</summary>
+    /// <summary>Stores the CAs, and makes the keys, the certificates and <c>etcdctl.env</c> anew.</summary>
     /// <param name="otherEndpoints">Client URLs of the other members.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>
     public void WriteCertificates(ClusterAuthority authority, ulong memberId, IEnumerable<string> otherEndpoints)
@@ -119,14 +128,26 @@ internal sealed class MemberFolder
         TimeSpan lifetime = GoDuration.TryParse(Settings.Values.GetValueOrDefault("certificate-lifetime", ""), out TimeSpan given)
             ? given
             : CertificateIssuer.DefaultLifetime;
-        AuthorityFolder.Write(Layout.AuthorityFolder, authority, ManagedFiles.Real);
+        ManagedFiles files = OpenFiles();
+        AuthorityFolder.Write(Layout.AuthorityFolder, authority, files);
+        DeletePairs();
         var certificates = MemberCertificates.InLayout(Layout, Here, _member.ServerHosts, _member.PeerHosts);
         certificates = certificates with
         {
             Server = certificates.Server with { Name = _member.Name },
             Peer = certificates.Peer with { Name = _member.Name },
+            Files = files,
         };
         certificates.Ensure(new CertificateIssuer(authority, lifetime, TimeProvider.System), memberId);
         Endpoints.Create([ClientUrl, .. otherEndpoints], isWritable: !IsPackaged);
+    }
+
+    /// <summary>The disk of a member that is replaced may have been lost to somebody, so its keys are not certified again.</summary>
+    private void DeletePairs()
+    {
+        new RootKeyLink(Layout.Client.Key).Remove();
+        PairPath[] pairs = [Layout.Server(Here), Layout.Peer(Here), Layout.Client];
+        foreach (string path in pairs.SelectMany(static pair => new[] { pair.Certificate, pair.Key, pair.SealedKey }).Where(File.Exists))
+            File.Delete(path);
     }
 }

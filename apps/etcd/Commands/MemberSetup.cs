@@ -23,7 +23,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
 
     public static MemberRecord Preparing { get; } = new(MemberStage.Preparing, 0, []);
 
-    public MemberFolder Folder { get; } = new(plan);
+    public MemberFolder Folder { get; } = new(plan, run.Terminal);
 
     /// <summary>A member that is known by a host name listens on every address.</summary>
     public bool IsLocal => !IPAddress.TryParse(Folder.Address, out IPAddress? address)

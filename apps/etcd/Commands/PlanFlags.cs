@@ -26,6 +26,7 @@ internal static class PlanFlags
             "certificate-lifetime", "", "how long certificates are valid (default 2160h, or that of the cluster)",
             static (o, v) => o.Settings["certificate-lifetime"] = GoDuration.Format(v)),
         KeyFlag(SharedSettings.Key, "encrypt the data with the key in file:PATH, vault:MOUNT/KEY or pkcs11:URI"),
+        Bool(SharedSettings.SealKeys, SetupKeys.SealUsage, static (o, v) => o.Settings[SharedSettings.SealKeys] = v ? "true" : "false"),
     ];
 
     private static readonly OptionFlag<MemberPlan>[] s_initOnly =

@@ -4,6 +4,7 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Archive.Writing;
 using Etcd.Encryption;
+using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting;
@@ -27,11 +28,12 @@ internal static class StartCheck
     {
         var warnings = new WarningSink();
         var log = new Logger(warnings, LogLevel.Warn, TimeProvider.System);
+        var key = Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken);
         Task[] checks =
         [
-            Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken),
+            key,
             CheckArchiveAsync(options, cancellationToken),
-            Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false, log), cancellationToken),
+            CheckFilesAsync(options, key, log),
             Task.Run(() => DiscoverySetup.CheckFiles(options), cancellationToken),
             Task.Run(() => CheckData(options), cancellationToken),
             Task.Run(() => CheckForcedStart(options, log), cancellationToken),
@@ -66,6 +68,14 @@ internal static class StartCheck
 
     private static bool IsRunning(ServerOptions options) =>
         File.Exists(options.Member.DatabasePath) && RealFileSystem.Instance.FindLockHolder(options.Member.DatabasePath) is not null;
+
+    /// <param name="key">Unlocks the sealed files.</param>
+    private static async Task CheckFilesAsync(ServerOptions options, Task key, Logger log)
+    {
+        await key.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (key.IsCompletedSuccessfully || options.SealsKeys is null)
+            StartFiles.CheckFiles(options, peersShareFiles: false, log);
+    }
 
     private static void CheckData(ServerOptions options)
     {
@@ -110,7 +120,10 @@ internal static class StartCheck
 
     private static void CheckKey(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
+        EncryptionSetup.AddSeal(options, log);
         using Keyring keys = EncryptionSetup.OpenKeys(options, log);
+        if (options.SealsKeys is not null && KeeperSetup.PkiOf(options, Logger.None) is { } pki)
+            new MemberKeyFiles(pki).Unlock(cancellationToken);
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
         try

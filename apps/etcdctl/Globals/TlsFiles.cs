@@ -82,6 +82,12 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
 
     private string ReadKey()
     {
+        if (FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed")))
+        {
+            throw Invocation.BadArguments(
+                $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "
+                + "start it, or run this on another member's machine");
+        }
         try
         {
             return new KeyProtection(KeyPasswordFile).Decrypt(ReadText(Key), Key);

@@ -1,4 +1,6 @@
+using Etcd.Audit.Writing;
 using Etcd.Cli;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcdutl.Archive;
@@ -37,6 +39,13 @@ internal static class DecryptCommand
 
     private static void DecryptMember(Invocation invocation, string data, MemberFolders folders)
     {
+        string auditKey = AuditLog.SigningKeyPath(new AuditOptions(), Path.Combine(data, "audit"));
+        if (File.Exists(auditKey) && KeyProtection.IsSealed(File.ReadAllBytes(auditKey)))
+        {
+            throw new OfflineException(
+                $"{auditKey} is sealed, so the member would not start without its encryption key",
+                "first start it once with --seal-keys=false. If this is a copy that will not run, delete that file");
+        }
         bool wasEncrypted;
         try
         {

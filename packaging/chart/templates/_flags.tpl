@@ -38,6 +38,9 @@
 {{- if .Values.encryption.secret }}
 {{- $rules = append $rules (dict "flags" "encryption-key" "allowed" ".+" "because" "it would undo encryption.secret") }}
 {{- end }}
+{{- if kindIs "bool" .Values.encryption.sealKeys }}
+{{- $rules = append $rules (dict "flags" "seal-keys" "because" "encryption.sealKeys sets it") }}
+{{- end }}
 
 {{- range $rule := $rules }}
 {{- range $given }}

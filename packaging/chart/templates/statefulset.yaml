@@ -9,6 +9,9 @@
 {{- if and $affinity.podAntiAffinity .Values.spread.requireSeparateNodes }}
 {{- fail "affinity.podAntiAffinity would undo spread.requireSeparateNodes: remove one of the two" }}
 {{- end }}
+{{- if and .Values.encryption.sealKeys (not $isManaged) }}
+{{- fail "encryption.sealKeys needs tls.mode=managed: the TLS keys of the other modes are not on the volumes" }}
+{{- end }}
 {{- if and (gt $replicas 0) (eq (mod $replicas 2) 0) }}
 {{- fail (printf "%d replicas survive no more failures than %d: set replicas to an odd number" $replicas (sub $replicas 1)) }}
 {{- end }}
@@ -95,6 +98,9 @@ spec:
             - --managed-dir=/var/lib/etcd/pki
             - --certificate-lifetime={{ .Values.tls.lifetime }}
             - --other-names={{ include "etcd.otherNames" (list . "$(OWN_NAMESPACE)") }}
+            {{- if kindIs "bool" .Values.encryption.sealKeys }}
+            - --seal-keys={{ .Values.encryption.sealKeys }}
+            {{- end }}
             {{- else }}
             - --cert-file=/etc/etcd/server/tls.crt
             - --key-file=/etc/etcd/server/tls.key

@@ -94,6 +94,17 @@ internal sealed class EncryptionChecker(World world)
             foreach (string name in member.Disk.List(snap).Where(static name => Path.GetExtension(name) == ".snap"))
                 Require(name, Open(Path.Combine(snap, name), SnapshotDirectory.ReadKeyHeader));
 
+            if (member.Managed?.Protection.Seal is KeySeal { IsOn: true } seal)
+            {
+                world.Reached.Add("keys sealed");
+                foreach (string path in FileSearch.Find(member.Disk, "/etc", "PRIVATE KEY"u8.ToArray()))
+                    world.Findings.Add("encryption: plain private key", $"{member.Name} is done, and {path} is not sealed");
+                foreach (string path in FileSearch.Find(member.Disk, "/etc", "SEALED KEY"u8.ToArray()).Where(IsInUse))
+                    Require(path, seal.Unlock(member.Disk.ReadAllBytes(path), path, CancellationToken.None));
+            }
+
+            static bool IsInUse(string path) => Path.GetExtension(path) != ".tmp";
+
             DataKey? Open(string path, Func<IFileSystem, string, byte[]?> read) =>
                 read(member.Disk, path) is { } header ? member.Keys.Open(header, path) : null;
 

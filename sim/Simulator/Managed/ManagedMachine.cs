@@ -1,4 +1,6 @@
 using System.Net;
+using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Encryption;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
@@ -64,6 +66,9 @@ internal sealed class ManagedMachine : IRejoinCalls
     /// <summary>Null while no member runs.</summary>
     public ManagedLife? Life { get; private set; }
 
+    /// <summary>Of the last start.</summary>
+    public KeyProtection Protection { get; private set; } = KeyProtection.None;
+
     public string PeerHost => new Uri(_machine.Options.PeerUrls[0]).Host;
 
     private static string RecordFile => MemberRecord.PathBeside(Layout.Peer("").Certificate);
@@ -77,8 +82,17 @@ internal sealed class ManagedMachine : IRejoinCalls
         record.Write(RecordFile, files);
     }
 
-    public MemberPki PkiOn(IFileSystem disk, TimeProvider clock, Logger log) =>
-        new(Layout.AuthorityFolder, CertificatesOn(new ManagedFiles(disk)), _lifetime, clock, log);
+    /// <summary>The files as a command reads them, which has the operator's key.</summary>
+    public static ManagedFiles OpenFiles(IFileSystem disk, Keyring keys, TimeProvider clock) =>
+        new(disk) { Protection = KeyProtection.None with { Seal = new KeySeal(keys, isOn: false, clock) { MayBlock = true } } };
+
+    /// <summary>For one start. A member that has an encryption key either seals its private keys or unseals them.</summary>
+    public MemberPki PkiOn(IFileSystem disk, TimeProvider clock, Logger log)
+    {
+        var keys = new Keyring(_machine.KeySources(), random: _machine.Chance.Bytes);
+        Protection = KeyProtection.None with { Seal = keys.IsEmpty ? null : new KeySeal(keys, _machine.Chance.Chance(8000), clock) };
+        return new(Layout.AuthorityFolder, CertificatesOn(new ManagedFiles(disk) { Protection = Protection }), _lifetime, clock, log);
+    }
 
     public IDeployment Deploy(IFileSystem disk, MemberOptions options, TimeProvider clock, Logger log) =>
         new ManagedDeployment(disk, options, PkiOn(disk, clock, log), this);

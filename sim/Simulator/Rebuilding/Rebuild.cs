@@ -146,7 +146,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         // It does not wait for the archive's silence, because no time passes here.
         RestoreReport report = RunJob(machine, _ => new RestoreJobRequest(source, machine.Options.DataDirectory, alone));
         ClusterAuthority authority = new CaChoice(_clock) { ArchiveUrl = store.Url }.Choose(report.Setup).Authority;
-        if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, new ManagedFiles(old.Disk)))
+        if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, ManagedMachine.OpenFiles(old.Disk, NewKeys(), _clock)))
             throw new OfflineException($"the archive has other CAs than {old.Name} had");
 
         machine.Managed!.SetUp(authority, new MemberRecord(MemberStage.Running, report.MemberId, []), _clock);

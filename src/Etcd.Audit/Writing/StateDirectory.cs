@@ -24,7 +24,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
     {
         string path = KeyPath(folder, given);
         if (given.Length == 0 && !HasKey)
-            Save(KeyName, Encoding.ASCII.GetBytes(SigningKey.NewPem()));
+            Save(KeyName, protection.Protect(Encoding.ASCII.GetBytes(SigningKey.NewPem())));
         string fix = given.Length > 0
             ? $"make one with `openssl genpkey -algorithm ed25519 -out {path}`"
             : "delete it to start a new chain";
@@ -37,7 +37,8 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
         }
         catch (CryptographicException locked)
         {
-            throw new AuditException($"cannot use the audit signing key {path}", $"it {locked.Message}");
+            throw new AuditException(
+                $"cannot use the audit signing key {path}", $"it {locked.Message}{(given.Length > 0 ? "" : $". If it is lost, {fix}")}");
         }
     }
 

@@ -1,16 +1,22 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Text;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Cryptography.EncryptedKeys;
 
-/// <summary>How a program's private keys are encrypted on disk (docs/secure/key-passwords.md). Thread-safe.</summary>
+/// <summary>How a program's private keys are encrypted on disk: with a password (docs/secure/key-passwords.md), or sealed. Every private
+/// key of a member is read and written through it. Thread-safe.</summary>
 /// <param name="PasswordPath">Empty if no password file was given. It is read only for an encrypted key.</param>
 /// <param name="Setting">What the user sets to name a password file.</param>
 public sealed record KeyProtection(string PasswordPath, string Setting = "--" + KeyProtection.Flag)
 {
     /// <summary>The flag has this name in every program.</summary>
     public const string Flag = "key-password-file";
+
+    /// <summary>The PEM label of a sealed file.</summary>
+    public const string SealedLabel = "ETCD SEALED KEY";
 
     private const string Begin = $"-----BEGIN {EncryptedPkcs8.PemLabel}-----", LegacyHeader = "Proc-Type: 4,ENCRYPTED";
     private const int MaxResults = 32;
@@ -20,14 +26,37 @@ public sealed record KeyProtection(string PasswordPath, string Setting = "--" + 
 
     public static KeyProtection None { get; } = new("");
 
+    /// <summary>Null if <c>--seal-keys</c> is not set.</summary>
+    public IKeySeal? Seal { get; init; }
+
+    public bool Seals => Seal is { IsOn: true };
+
+    public static bool IsSealed(string text) => text.Contains($"-----BEGIN {SealedLabel}-----", StringComparison.Ordinal);
+
+    public static bool IsSealed(byte[] content) => IsSealed(TextFile.DecodePem(content));
+
     /// <summary>Whether the first private key of a PEM text is encrypted.</summary>
     public static bool IsEncrypted(string pem) => pem.Split("PRIVATE KEY-----", 3) is [var before, var body, ..]
         && (before.EndsWith("ENCRYPTED ", StringComparison.Ordinal) || body.Contains(LegacyHeader, StringComparison.Ordinal));
 
     /// <returns>The key in plain PEM. A text without an encrypted key is returned as it is.</returns>
     /// <exception cref="CryptographicException">The message continues a sentence that begins with the key's file.</exception>
-    public string Decrypt(string pem, string keyPath) =>
-        IsEncrypted(pem) ? PemEncoding.WriteString("PRIVATE KEY", TryPasswords(pem, keyPath)) : pem;
+    public string Decrypt(string pem, string keyPath)
+    {
+        if (IsSealed(pem))
+            pem = TextFile.DecodePem(Unseal(Encoding.UTF8.GetBytes(pem), keyPath));
+        return IsEncrypted(pem) ? PemEncoding.WriteString("PRIVATE KEY", TryPasswords(pem, keyPath)) : pem;
+    }
+
+    /// <returns>What the file held before it was sealed. Other content is returned as it is.</returns>
+    /// <inheritdoc cref="Decrypt" path="/exception"/>
+    public byte[] Unseal(byte[] content, string keyPath) => !IsSealed(content) ? content
+        : Seal?.Open(content, keyPath) ?? throw new CryptographicException(
+            "is sealed, so only its member can read it, with --seal-keys and its --encryption-key. To store its keys in plain text, "
+            + "start that member with --seal-keys=false");
+
+    /// <returns>What to write into the file of a new key.</returns>
+    public byte[] Protect(byte[] plain) => Seal is { IsOn: true } seal ? seal.Seal(plain) : plain;
 
     private byte[] TryPasswords(string pem, string keyPath)
     {

@@ -24,6 +24,9 @@ internal sealed class CaChoice(TimeProvider clock)
     /// <summary>A folder with the operator's copy of the CAs; empty for none.</summary>
     public string CopyFolder { get; init; } = "";
 
+    /// <summary>Reads that copy, which may be sealed.</summary>
+    public ManagedFiles Files { get; init; } = ManagedFiles.Real;
+
     /// <summary>The CAs to use if the backup has none.</summary>
     public ClusterAuthority? Spare { get; init; }
 
@@ -54,7 +57,7 @@ internal sealed class CaChoice(TimeProvider clock)
         return kept.Authority.Next is null ? kept : kept with { Origin = $"{kept.Origin}. Complete their rotation: etcdctl pki rotate" };
     }
 
-    private static RestoredCas FromCopy(string folder, ArchivedSetup? setup)
+    private RestoredCas FromCopy(string folder, ArchivedSetup? setup)
     {
         ClusterAuthority authority = Read(Directory.Exists(Path.Combine(folder, "ca")) ? Path.Combine(folder, "ca") : folder);
         return setup is null ? new(authority, $"from {folder}; the backup cannot confirm that they are its cluster's newest")
@@ -65,11 +68,11 @@ internal sealed class CaChoice(TimeProvider clock)
                 setup.Authority.Length > 0 ? "leave --ca-from out: the archive has them" : $"use a newer copy; or {NewOnes}");
     }
 
-    private static ClusterAuthority Read(string folder)
+    private ClusterAuthority Read(string folder)
     {
         try
         {
-            return AuthorityFolder.Read(folder, ManagedFiles.Real);
+            return AuthorityFolder.Read(folder, Files);
         }
         catch (PkiException unreadable)
         {

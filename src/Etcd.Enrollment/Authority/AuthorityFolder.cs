@@ -15,7 +15,8 @@ internal static class AuthorityFolder
 {
     private const string RotationFile = "rotation.pem", CrossFile = "cross.pem";
 
-    private static readonly Lock s_lock = new();
+    /// <summary>Held by whoever reads or replaces these files.</summary>
+    public static Lock Lock { get; } = new();
 
     /// <summary>The files that have a CA's key, if they exist.</summary>
     public static IEnumerable<string> SecretFiles(string folder) =>
@@ -28,10 +29,10 @@ internal static class AuthorityFolder
         ThreadRules.AssertMayBlock("reading the CAs"); // A writer holds the lock while it syncs.
         try
         {
-            lock (s_lock)
+            lock (Lock)
             {
                 if (files.Exists(rotation))
-                    return ClusterAuthority.Parse(files.ReadText(rotation));
+                    return ClusterAuthority.Parse(files.ReadSecretText(rotation));
                 var current = new CaSet(ReadCa(files, ClientPath(folder)), ReadCa(files, PeerPath(folder)));
                 return new ClusterAuthority(current) { Bridge = ReadBridge(files, folder) };
             }
@@ -57,10 +58,10 @@ internal static class AuthorityFolder
     public static void Write(string folder, ClusterAuthority authority, ManagedFiles files)
     {
         string rotation = Path.Combine(folder, RotationFile), cross = Path.Combine(folder, CrossFile);
-        lock (s_lock)
+        lock (Lock)
         {
             files.CreateFolder(folder, FilePermissions.PrivateDirectory);
-            files.Write(rotation, authority.ToText(), AtomicFile.KeyMode);
+            files.WriteSecret(rotation, authority.ToText());
             if (authority.Next is not null)
                 return;
             WriteCa(files, ClientPath(folder), authority.Current.Client);
@@ -106,13 +107,13 @@ internal static class AuthorityFolder
         new Ca(ReadPem(files, path.Certificate), ReadPem(files, path.Key)).Checked();
 
     // The last block: OpenSSL puts a curve's parameters before a key.
-    private static string ReadPem(ManagedFiles files, string file) => PemBlock.ReadAll(files.ReadText(file)) is [.., var block]
+    private static string ReadPem(ManagedFiles files, string file) => PemBlock.ReadAll(files.ReadSecretText(file)) is [.., var block]
         ? PemBlock.Write(block.Label, block.Bytes)
         : throw new PkiException($"{file} is not in PEM form");
 
     private static void WriteCa(ManagedFiles files, PairPath path, Ca ca)
     {
-        files.Write(path.Key, ca.KeyPem, AtomicFile.KeyMode);
+        files.WriteSecret(path.Key, ca.KeyPem);
         files.Write(path.Certificate, ca.CertificatePem, AtomicFile.PublicMode);
     }
 }

@@ -121,6 +121,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 throw new JoinException(
                     "no new member joins during a rotation for stolen keys", $"run etcdctl pki rotate, then {InviteAgain(request.Name)}");
             }
+            if (!invitation.IsRejoin)
+                CheckCanSeal(request);
             CheckNotWithdrawn(invitation);
             if (!IsRepeated(invitation, request, urls, cluster))
             {
@@ -142,6 +144,16 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         finally
         {
             decided.SetResult();
+        }
+    }
+
+    private void CheckCanSeal(JoinRequest request)
+    {
+        if (options.Files.Protection.Seals && !request.CanSeal)
+        {
+            throw new JoinException(
+                "the cluster seals its keys, and the release of the new member would store them in plain text",
+                "upgrade etcd on that machine, and repeat the command");
         }
     }
 

@@ -34,7 +34,7 @@ internal static class JoinChannel
     /// <exception cref="PkiException">A file cannot be read.</exception>
     public static SslStreamCertificateContext IdentityOf(ManagedPair pair)
     {
-        using PrivateKey key = PrivateKeyReader.Read(InputFile.ReadText(pair.KeyFile));
+        using PrivateKey key = PrivateKeyReader.Read(pair.Files.ReadSecretText(pair.KeyFile));
         using X509Certificate2 certificate = CertificateReader.ReadOne(InputFile.ReadText(pair.CertificateFile));
         return key.CreateTlsContext(certificate, []);
     }

@@ -22,7 +22,7 @@ internal sealed class ManagedStart(
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly string _recordFile = MemberRecord.PathBeside(pki.Certificates.Peer.CertificateFile);
-    private readonly ManagedFiles _files = new(files);
+    private readonly ManagedFiles _files = new(files) { Protection = pki.Certificates.Files.Protection };
     private readonly LostData _data = new(files, options, clock);
 
     private string ReplaceByHand => options.Advice.ReplaceByName(options);

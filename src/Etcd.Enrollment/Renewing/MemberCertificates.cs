@@ -13,11 +13,19 @@ public sealed record MemberCertificates(ManagedPair Server, ManagedPair Peer, st
     /// <summary>Has root's certificate, key and <c>ca.pem</c>; null if this machine has none.</summary>
     public string? OperatorFolder { get; init; }
 
-    public IReadOnlyList<ManagedPair> Pairs => OperatorFolder is null
-        ? [Server, Peer]
-        : [Server, Peer, Pair(EtcdRole.Client, new PairPath(Path.Combine(OperatorFolder, "client")), "root", []) with { Files = Files }];
+    public IReadOnlyList<ManagedPair> Pairs => RootPath is not { } root ? [Server, Peer] :
+    [
+        Server, Peer,
+        new(EtcdRole.Client, root.Certificate, Files.Protection.Seals ? root.SealedKey : root.Key, "root", []) { Files = Files },
+    ];
 
-    internal ManagedFiles Files => Peer.Files;
+    internal PairPath? RootPath => OperatorFolder is null ? null : new PairPath(Path.Combine(OperatorFolder, "client"));
+
+    internal ManagedFiles Files
+    {
+        get => Peer.Files;
+        init => (Server, Peer) = (Server with { Files = value }, Peer with { Files = value });
+    }
 
     /// <summary>Where <c>pki up</c> puts them.</summary>
     public static MemberCertificates InLayout(

@@ -34,7 +34,7 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
         return TypeOf(directory) is Btrfs or Zfs or Bcachefs;
     }
 
-    private static long? TypeOf(string directory)
+    internal static long? TypeOf(string directory)
     {
         long* status = stackalloc long[16];
         return statfs(directory, status) == 0 ? status[0] : null;

@@ -1,7 +1,10 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Audit.Writing;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Sealing;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
@@ -13,11 +16,22 @@ namespace Etcd.Hosting.Certificates;
 internal static class KeeperSetup
 {
     /// <returns>Null without <c>--ca-dir</c>.</returns>
-    public static MemberPki? PkiOf(ServerOptions options, Logger log) => options.CaDir.Length == 0 ? null
-        : new(FolderOf(options), FilesOf(options, FolderOf(options)), options.CertificateLifetime, TimeProvider.System, log)
+    public static MemberPki? PkiOf(ServerOptions options, Logger log)
+    {
+        if (options.CaDir.Length == 0)
+            return null;
+        MemberCertificates files = FilesOf(options, FolderOf(options));
+        return new(FolderOf(options), files, options.CertificateLifetime, TimeProvider.System, log)
         {
             ReadSharedSettings = () => SharedSettings.Read(options),
+            OtherKeyFiles = OtherKeysOf(options),
+            RootLink = files.RootPath is { } root ? new RootKeyLink(root.Key) : null,
         };
+    }
+
+    /// <summary>The keys that the operator has made for tokens and for the audit log.</summary>
+    public static IEnumerable<string> GivenKeysOf(ServerOptions options) => Security.MemberFiles.PathsIn(options.AuthToken, "priv-key=")
+        .Append(options.Member.Audit.SigningKeyFile).Where(static path => path.Length > 0).Select(Path.GetFullPath);
 
     public static string FolderOf(ServerOptions options) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
 
@@ -35,11 +49,20 @@ internal static class KeeperSetup
             client.TrustedCaFile, peer.TrustedCaFile)
         {
             OperatorFolder = new ClusterLayout(Path.GetDirectoryName(folder) ?? folder).ClientFolder,
+            Files = new ManagedFiles(RealFileSystem.Instance) { Protection = options.KeyProtection },
         };
         using X509Certificate2? certificate = files.Pairs[^1].ReadCertificate();
         // pki up may have put another client's files there.
         return certificate is null || Holder.Of(certificate).Name == "root" ? files : files with { OperatorFolder = null };
     }
+
+    /// <summary>The operator's keys count only beside the member's own. Elsewhere, other programs may read them too.</summary>
+    private static string[] OtherKeysOf(ServerOptions options) =>
+    [
+        AuditLog.SigningKeyPath(new AuditOptions(), options.Member.AuditDirectory),
+        .. GivenKeysOf(options)
+            .Where(path => Path.GetDirectoryName(path) == Path.GetDirectoryName(Path.GetFullPath(options.PeerTls.KeyFile))),
+    ];
 
     private static string[] HostsOf(IEnumerable<Uri> urls, IEnumerable<string> more) => [.. urls.Where(static url => url.Scheme == "https")
         .Select(static url => url.IdnHost.Split('%')[0])

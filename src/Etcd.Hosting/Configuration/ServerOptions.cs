@@ -316,6 +316,9 @@ public sealed class ServerOptions
         set => KeyProtection = KeyProtection with { PasswordPath = value };
     }
 
+    /// <summary>Null if it is not set. Only false unseals, so that a lost setting does not put the keys on the disk.</summary>
+    internal bool? SealsKeys { get; set; }
+
     /// <summary>Shared by every reader of a private key.</summary>
     internal KeyProtection KeyProtection
     {

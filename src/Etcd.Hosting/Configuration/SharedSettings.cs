@@ -13,7 +13,7 @@ internal static class SharedSettings
 {
     public const string ArchiveUrl = "archive-url", Key = "encryption-key", RecoveryKey = "encryption-recovery-key";
 
-    public const string ClusterName = "cluster-name";
+    public const string ClusterName = "cluster-name", SealKeys = "seal-keys";
 
     /// <summary>Precedes one of <see cref="ManualFlags"/> in a cluster's settings. Earlier releases skip such a name.</summary>
     public const string ManualPrefix = "manual:";
@@ -35,7 +35,7 @@ internal static class SharedSettings
         "serve-ahead-of-disk", "choose-leader", "standby-learners", ClusterName,
         "elect-on-leader-exit", "wait-for-next-leader", "auto-defrag", "auto-disarm-nospace", "auto-repair",
         "corrupt-check-time", "compact-hash-check", "compact-hash-check-time", "auth-legacy-clients", "serve-before-ready",
-        ArchiveUrl, "archive-retention", "archive-base-interval", "archive-proof-interval", Key, RecoveryKey,
+        ArchiveUrl, "archive-retention", "archive-base-interval", "archive-proof-interval", Key, RecoveryKey, SealKeys,
     ];
 
     /// <summary>These name files without secrets, of which a new member gets copies.</summary>

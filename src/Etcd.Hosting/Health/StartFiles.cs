@@ -68,9 +68,11 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
                 };
             }
             CheckAddresses(next);
+            CheckChangedKey(next);
+            if (next.SealsKeys is not null)
+                next.KeyProtection = next.KeyProtection with { Seal = started.KeyProtection.Seal };
             bool hasPeers = member.Cluster.Current.Members.Count > 1;
             string? wrongPeerName = CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
-            CheckChangedKey(next);
             if (!hasPeers)
                 return null;
             if (next.Member.ForceNewCluster)

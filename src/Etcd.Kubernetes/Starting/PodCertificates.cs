@@ -11,7 +11,7 @@ namespace Etcd.Kubernetes.Starting;
 /// <remarks>Methods throw <see cref="PkiException"/> when the disk fails.</remarks>
 internal sealed class PodCertificates(IFileSystem disk, string caDirectory, MemberCertificates files, TimeSpan lifetime, TimeProvider clock)
 {
-    private readonly ManagedFiles _files = new(disk);
+    private readonly ManagedFiles _files = new(disk) { Protection = files.Files.Protection };
 
     /// <returns>Null if the volume has no CAs that can be read.</returns>
     public ClusterAuthority? ReadOwn()
@@ -55,10 +55,10 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
 
     private bool IsDamaged(string keyFile)
     {
-        string text = _files.ReadText(keyFile);
+        _files.ReadBytes(keyFile); // A failure of the disk is no damage.
         try
         {
-            PrivateKeyReader.Read(text).Dispose();
+            PrivateKeyReader.Read(_files.ReadSecretText(keyFile)).Dispose();
             return false;
         }
         catch (PkiException)

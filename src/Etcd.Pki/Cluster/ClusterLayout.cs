@@ -127,4 +127,7 @@ public readonly record struct PairPath(string BasePath)
     public string Certificate => BasePath + ".pem";
 
     public string Key => BasePath + "-key.pem";
+
+    /// <summary>Root's key on a member that seals its keys. <see cref="Key"/> is then a link to a copy in memory.</summary>
+    internal string SealedKey => BasePath + "-key.sealed";
 }

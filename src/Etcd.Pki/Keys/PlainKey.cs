@@ -9,7 +9,7 @@ internal static class PlainKey
     /// <exception cref="PkiException">The key is encrypted.</exception>
     public static void Require(string pem, string path)
     {
-        if (KeyProtection.IsEncrypted(pem))
+        if (KeyProtection.IsEncrypted(pem) || KeyProtection.IsSealed(pem))
         {
             throw new PkiException(
                 $"{path} is encrypted, and the keys in this folder must be plain",

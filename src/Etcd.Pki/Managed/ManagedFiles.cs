@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Text;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -16,16 +18,22 @@ internal sealed class ManagedFiles(IFileSystem disk)
 
     public static ManagedFiles Real { get; } = new(RealFileSystem.Instance);
 
+    /// <summary>Of the files that hold private keys.</summary>
+    public KeyProtection Protection { get; init; } = KeyProtection.None;
+
     public bool Exists(string path) => disk.FileExists(path);
 
     /// <summary>However it was saved; see <see cref="TextFile.DecodePem"/>.</summary>
-    public string ReadText(string path)
+    public string ReadText(string path) => TextFile.DecodePem(ReadBytes(path));
+
+    /// <summary>As they are stored.</summary>
+    public byte[] ReadBytes(string path)
     {
         try
         {
             using IFile file = disk.OpenFile(path, FileOpenMode.Read);
             byte[] bytes = new byte[Math.Min(file.Length, InputFile.LargestBytes)];
-            return TextFile.DecodePem(bytes[..file.Read(0, bytes)]);
+            return bytes[..file.Read(0, bytes)];
         }
         catch (Exception error) when (IsOfDisk(error))
         {
@@ -33,8 +41,30 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
     }
 
+    /// <summary>The plain content of a file with private keys.</summary>
+    public byte[] ReadSecret(string path)
+    {
+        try
+        {
+            return Protection.Unseal(ReadBytes(path), path);
+        }
+        catch (CryptographicException locked)
+        {
+            throw new PkiException($"{path} {locked.Message}", "put a copy of that file back; if there is none, delete it");
+        }
+    }
+
+    /// <inheritdoc cref="ReadSecret"/>
+    public string ReadSecretText(string path) => TextFile.DecodePem(ReadSecret(path));
+
+    /// <summary>As <see cref="Write"/>, for a file with private keys.</summary>
+    public void WriteSecret(string path, byte[] plain) => Replace(path, Protection.Protect(plain), AtomicFile.KeyMode, keepsRights: true);
+
+    /// <inheritdoc cref="WriteSecret(string, byte[])"/>
+    public void WriteSecret(string path, string text) => WriteSecret(path, Encoding.UTF8.GetBytes(text));
+
     /// <summary>Whole or not at all, and on disk when it returns. A file that exists keeps its owner and mode, if this user may.</summary>
-    public void Write(string path, string text, UnixFileMode mode) => Replace(path, text, mode, keepsRights: true);
+    public void Write(string path, string text, UnixFileMode mode) => Replace(path, Encoding.UTF8.GetBytes(text), mode, keepsRights: true);
 
     /// <summary>For certificates and bundles, whoever owns them: root may have written one last, and the server owns the folder.</summary>
     /// <returns>False if it has that text already.</returns>
@@ -50,7 +80,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
             // Missing or unreadable, so it is written.
         }
         CreateFolder(FolderOf(path));
-        Replace(path, text, AtomicFile.PublicMode, keepsRights: false);
+        Replace(path, Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode, keepsRights: false);
         return true;
     }
 
@@ -59,7 +89,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
     {
         if (!Exists(path))
             CreateKey(path);
-        string text = ReadText(path);
+        string text = ReadSecretText(path);
         PlainKey.Require(text, path);
         try
         {
@@ -76,7 +106,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
     {
         CreateFolder(FolderOf(path));
         using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
-        Write(path, key.ToPkcs8Pem(), AtomicFile.KeyMode);
+        WriteSecret(path, key.ToPkcs8Pem());
     }
 
     /// <summary>With its parents.</summary>
@@ -111,11 +141,29 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
     }
 
-    private void Replace(string path, string text, UnixFileMode mode, bool keepsRights)
+    /// <summary>Within one folder.</summary>
+    public void Rename(string from, string to) => ChangeName("rename", from, () => disk.Rename(from, to));
+
+    public void Delete(string path) => ChangeName("remove", path, () => disk.DeleteFile(path));
+
+    private void ChangeName(string verb, string path, Action change)
     {
         try
         {
-            FileReplacement.Replace(disk, disk.ResolvePath(path), Encoding.UTF8.GetBytes(text), mode, keepsRights);
+            change();
+        }
+        catch (Exception error) when (IsOfDisk(error))
+        {
+            throw new PkiException($"{verb} {path}: {ReasonOf(error)}", $"let this user write to {FolderOf(path)}");
+        }
+        SyncFolderOf(disk, path);
+    }
+
+    private void Replace(string path, byte[] content, UnixFileMode mode, bool keepsRights)
+    {
+        try
+        {
+            FileReplacement.Replace(disk, disk.ResolvePath(path), content, mode, keepsRights);
         }
         catch (Exception error) when (IsOfDisk(error))
         {

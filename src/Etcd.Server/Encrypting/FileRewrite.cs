@@ -30,6 +30,18 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
 
     public void Advance(DataKey key, CancellationToken stopping)
     {
+        SealFailure? unsealed = options.ResealKeys?.Invoke(key, stopping);
+        AdvanceData(key, stopping);
+        if (unsealed is not null)
+        {
+            Outdated = [.. Outdated.Union([new OutdatedFile(unsealed.Path, FileKind.PrivateKey, unsealed.IsPlain)])];
+            Problem = unsealed.Problem;
+        }
+        HasFailed |= Problem is not null;
+    }
+
+    private void AdvanceData(DataKey key, CancellationToken stopping)
+    {
         try
         {
             Outdated = files.Find(key);
@@ -51,7 +63,6 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         {
             Problem = new($"cannot replace an old file: {failure.Message}", "check the data directory's disk and permissions");
         }
-        HasFailed |= Problem is not null;
     }
 
     private EncryptionProblem? KeptDataProblem() => Outdated is [{ Kind: FileKind.KeptForOperator, Path: var path }, ..]

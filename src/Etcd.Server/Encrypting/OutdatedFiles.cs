@@ -22,6 +22,9 @@ internal enum FileKind
 
     /// <summary>Earlier data that a restore, a rejoin, a repair or the operator has kept. Only the operator deletes it.</summary>
     KeptForOperator,
+
+    /// <summary>A private key that could not be sealed.</summary>
+    PrivateKey,
 }
 
 /// <param name="IsPlain">It may hold readable data; otherwise it has another data key.</param>

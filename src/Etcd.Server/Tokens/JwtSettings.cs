@@ -25,10 +25,7 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         string[] unknown = [.. options.Keys.Where(static key => !s_known.Contains(key)).Order(StringComparer.Ordinal)];
         if (unknown.Length > 0)
             log.Warn("unknown JWT options", ("keys", unknown));
-        string pem = TextFile.DecodePem(privateKey);
-        // The secret of an HMAC is the file's bytes, whatever they look like.
-        if (!method.StartsWith("HS", StringComparison.Ordinal) && KeyProtection.IsEncrypted(pem))
-            privateKey = Decrypt(pem, options[PrivateKeyOption], protection);
+        privateKey = Decrypt(privateKey, method, options.GetValueOrDefault(PrivateKeyOption, ""), protection);
         JwtKey key = JwtKey.Open(method, publicKey, privateKey);
         if (key.Warning is { } warning)
             log.Warn("problem with the keys of --auth-token", ("error", warning));
@@ -51,11 +48,16 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
             : throw Problem(log, "auth: invalid auth signature method", $"; sign-method is one of {JwtKey.MethodNames}");
     }
 
-    private static byte[] Decrypt(string pem, string path, KeyProtection protection)
+    private static byte[] Decrypt(byte[] content, string method, string path, KeyProtection protection)
     {
         try
         {
-            return Encoding.ASCII.GetBytes(protection.Decrypt(pem, path));
+            content = protection.Unseal(content, path);
+            string pem = TextFile.DecodePem(content);
+            // The secret of an HMAC is the file's bytes, whatever they look like.
+            return !method.StartsWith("HS", StringComparison.Ordinal) && KeyProtection.IsEncrypted(pem)
+                ? Encoding.ASCII.GetBytes(protection.Decrypt(pem, path))
+                : content;
         }
         catch (CryptographicException locked)
         {

@@ -41,7 +41,7 @@ internal sealed class IdentityReader(
         var warnings = new List<TlsConfigException>();
         List<X509Certificate2> chain = ReadChain(warnings);
         string keyPem = keyFile.ReadText();
-        using PrivateKey key = ReadKey(keyPem);
+        using PrivateKey key = ReadKey(Decrypt(keyPem));
         X509Certificate2 leaf = chain[0];
         if (!key.Matches(leaf.PublicKey))
             throw Mismatch(key, leaf);
@@ -91,6 +91,18 @@ internal sealed class IdentityReader(
         return chain;
     }
 
+    private string Decrypt(string text)
+    {
+        try
+        {
+            return _protection.Decrypt(text, keyFile.Path);
+        }
+        catch (CryptographicException locked)
+        {
+            throw keyFile.Refuse(UnreadableKey, locked.Message);
+        }
+    }
+
     private PrivateKey ReadKey(string text)
     {
         string[] labels = [.. PemBlock.ReadAll(text).Select(static block => block.Label)];
@@ -106,11 +118,7 @@ internal sealed class IdentityReader(
         }
         try
         {
-            return PrivateKeyReader.Read(_protection.Decrypt(text, keyFile.Path));
-        }
-        catch (CryptographicException locked)
-        {
-            throw keyFile.Refuse(UnreadableKey, locked.Message);
+            return PrivateKeyReader.Read(text);
         }
         catch (PkiException broken)
         {

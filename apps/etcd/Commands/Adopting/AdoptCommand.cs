@@ -3,6 +3,7 @@ using Etcd.Cli;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Sealing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Certificates;
@@ -23,6 +24,10 @@ namespace Etcd.App.Commands.Adopting;
 internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
 {
     private readonly ServerOptions _options = member.Options;
+
+    private bool Seals => run.Flags.IsOn(SharedSettings.SealKeys);
+
+    private ManagedFiles Files => new(RealFileSystem.Instance) { Protection = _options.KeyProtection };
 
     public static Command<CommandRun> Create() => new Command<CommandRun>
     {
@@ -46,6 +51,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         .. LaunchFlags.Create(),
         Flag.List("ca-key", "", "the keys of the CAs, or folders that have them (default: beside the trusted CA files)"),
         Flag.Text("dir", "", "the folder for the managed files (default managed-NAME beside the peer certificate)"),
+        Flag.Bool(SharedSettings.SealKeys, value: false, SetupKeys.SealUsage),
         Flag.Bool("undo", value: false, "go back to the files that the TLS flags name"),
         Flag.Bool("yes", value: false, "make the changes"),
     ]);
@@ -55,11 +61,15 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         ByteWriter output = run.Terminal.Out;
         if (_options.CaDir.Length > 0)
         {
+            if (Seals && _options.SealsKeys != true)
+                throw new BootException($"{_options.Name} is managed already", $"add seal-keys to {member.SettingsPath}, and restart it");
             output.WriteLine($"By its settings {_options.Name} is managed. Restart it if you have not done so since.");
             member.Report(run, isChanged: false, isManaged: true);
             return;
         }
         CheckSettings();
+        if (Seals)
+            _options.KeyProtection = member.OpenSealedFiles(run.Terminal).Protection;
         ClusterAuthority authority = ExistingCas.Find(_options, run.Flags.List("ca-key"));
         ExistingCluster cluster = await ExistingCluster.AskAsync(_options, run.Interrupted);
         var layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(run.Flags.IsChanged("dir")
@@ -74,6 +84,8 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         member.Prepare(settings);
 
         output.WriteLine(Describe(authority, layout, settings));
+        if (Seals)
+            output.WriteLine($"  sealing       the present key files stay plain and valid: {MemberKeyFiles.ExposureFix}");
         if (!run.Flags.IsOn("yes"))
         {
             output.WriteLine("Nothing was changed. To adopt it, repeat the command with --yes.");
@@ -95,8 +107,8 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         if (_options.KeyPasswordFile.Length > 0)
         {
             throw new BootException(
-                $"{_options.Name} has --key-password-file, and a managed member stores its keys unencrypted",
-                "if you accept that, first decrypt the keys with `openssl pkey`, and remove the flag");
+                $"{_options.Name} has --key-password-file, and a managed member uses no passwords",
+                "first decrypt the keys with `openssl pkey`, and remove the flag; --seal-keys encrypts those of a managed member");
         }
         foreach (TransportSecurity side in new[] { _options.ClientTls, _options.PeerTls })
         {
@@ -116,7 +128,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         }
     }
 
-    private static void CheckFolder(ClusterLayout layout, ulong memberId)
+    private void CheckFolder(ClusterLayout layout, ulong memberId)
     {
         bool isOwn = MemberRecord.Read(MemberRecord.PathBeside(layout.Peer("").Certificate), ManagedFiles.Real)?.Id == memberId;
         if (!isOwn && Directory.Exists(layout.Root) && Directory.EnumerateFiles(layout.Root, "*", SearchOption.AllDirectories)
@@ -125,7 +137,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
             throw new BootException($"{layout.Root} has other files, which etcd adopt does not overwrite", "choose another --dir");
         }
         if (isOwn && File.Exists(layout.MemberTrustFile(""))
-            && AuthorityFolder.Read(layout.AuthorityFolder, ManagedFiles.Real).Trusted[^1].Kind != CaKind.Adopted)
+            && AuthorityFolder.Read(layout.AuthorityFolder, Files).Trusted[^1].Kind != CaKind.Adopted)
         {
             throw new BootException(
                 $"{layout.Root} has newer CAs than the files that the settings name", $"give the member --managed-dir={layout.Root} again");
@@ -140,6 +152,8 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
             .Except(server.Hosts, StringComparer.OrdinalIgnoreCase).Concat(_options.OtherNames)];
         if (further.Length > 0)
             settings["other-names"] = string.Join(',', further);
+        if (Seals)
+            settings[SharedSettings.SealKeys] = "true";
         return settings;
     }
 
@@ -167,7 +181,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     {
         MemberCertificates managed = KeeperSetup.FilesOf(_options, layout.AuthorityFolder);
         string ssl = Path.GetDirectoryName(managed.Peer.CertificateFile)!;
-        ManagedFiles files = ManagedFiles.Real;
+        ManagedFiles files = Files;
         files.CreateFolder(ssl);
         new MemberRecord(MemberStage.Running, cluster.Self.Id, [.. cluster.Others.SelectMany(static other => other.PeerUrls)])
             .Write(MemberRecord.PathBeside(managed.Peer.CertificateFile), files);
@@ -176,8 +190,13 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         foreach ((ManagedPair from, ManagedPair to) in new[] { (old.Server, managed.Server), (old.Peer, managed.Peer) })
         {
             using PrivateKey key = ExistingCas.ReadKey(from.KeyFile);
-            files.Write(to.KeyFile, key.ToPem(), AtomicFile.KeyMode);
+            files.WriteSecret(to.KeyFile, key.ToPem());
             files.WritePublic(to.CertificateFile, ExistingCas.ToPem(ExistingCas.Read(from.CertificateFile)[0]));
+        }
+        if (Seals)
+        {
+            IEnumerable<string> copies = AuthorityFolder.SecretFiles(layout.AuthorityFolder).Where(files.Exists);
+            Array.ForEach([.. copies, managed.Server.KeyFile, managed.Peer.KeyFile], new ExposedKeys(files, ssl).Add);
         }
         managed.Ensure(new CertificateIssuer(authority, _options.CertificateLifetime, TimeProvider.System), cluster.Self.Id);
         endpoints.Create([.. _options.Member.ClientUrls], isWritable: false);

@@ -4,6 +4,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
@@ -63,6 +64,15 @@ internal sealed class ExistingMember
 
     /// <summary>As the member resolves it.</summary>
     public string PathOf(string path) => _launch.PathOf(path);
+
+    /// <summary>Reads and writes key files as the member will with <c>--seal-keys</c>.</summary>
+    public ManagedFiles OpenSealedFiles(Terminal terminal)
+    {
+        var settings = Options.Given.Concat(_launch.ReadSettings(static _ => { }).Variables).DistinctBy(static each => each.Key)
+            .ToDictionary();
+        settings[SharedSettings.SealKeys] = "true";
+        return SetupKeys.FilesFor(settings, terminal);
+    }
 
     /// <summary>Tries the change on the text alone.</summary>
     /// <exception cref="BootException">The file cannot take it.</exception>

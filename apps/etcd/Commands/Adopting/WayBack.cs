@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
@@ -25,6 +26,13 @@ internal static class WayBack
             member.Report(run, isChanged: false, isManaged: options.CaDir.Length > 0);
             return;
         }
+        bool isSealed = File.Exists(options.PeerTls.KeyFile) && KeyProtection.IsSealed(File.ReadAllBytes(options.PeerTls.KeyFile));
+        if (isSealed || options.SealsKeys == true)
+        {
+            throw new BootException(
+                $"{options.Name} seals its keys, which only a managed member can read",
+                $"set seal-keys to false in {member.SettingsPath}, restart the member, and repeat this command");
+        }
         DateTimeOffset end = new[] { CheckSide(member, options.ClientTls, ""), CheckSide(member, options.PeerTls, "peer-") }.Min();
         output.WriteLine($"{options.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
         output.WriteLine("It accepts every certificate of its CA again, also those of removed members and clients.");
@@ -34,7 +42,7 @@ internal static class WayBack
             member.Report(run, isChanged: false, isManaged: true);
             return;
         }
-        string next = member.Remove(s_settings);
+        string next = member.Remove(options.SealsKeys is null ? s_settings : [.. s_settings, SharedSettings.SealKeys]);
         output.WriteLine($"{next}\n{options.ManagedDir} stays, with the CA's key and root's key. "
             + "After the restart, delete that folder, except for any file that the member's TLS flags still name.");
         bool isLeftToOperator = member.IsOnCommandLine(MemberSettings.ManagedDirectory);

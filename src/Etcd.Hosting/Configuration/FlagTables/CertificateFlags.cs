@@ -45,7 +45,7 @@ internal static class CertificateFlags
         if (options.OtherNames.FirstOrDefault(static host => !IsHost(host)) is { } wrong)
             return $"--other-names: \"{wrong}\" is not an IP address or a host name; write it without a scheme or a port";
         if (options.KeyPasswordFile.Length > 0)
-            return "--key-password-file does not protect a managed member, which stores its own keys and the CAs' unencrypted: remove it";
+            return "--key-password-file does not protect a managed member, which makes its own keys: remove it, and use --seal-keys";
         if (!options.ClientTls.ReloadsTrustedCa)
             return "--ca-dir needs --trusted-ca-reload: without it a rotation of the CAs would cut this member off";
         return CheckFiles(options.ClientTls) ?? CheckFiles(options.PeerTls)

@@ -17,11 +17,19 @@ internal static class EncryptionFlags
         Text("encryption-recovery-key", Encryption, "",
             "file:PATH of an RSA public key or certificate. Its private key, kept offline, can decrypt everything.",
             static (o, v) => o.EncryptionRecoveryKey = v) with { Since = Setting.OnlyHere },
+        Bool(SharedSettings.SealKeys, Encryption, fallback: false,
+            "With --ca-dir or --managed-dir: store the member's private keys encrypted under --encryption-key.\n"
+            + "Set it to false to store sealed keys in plain text again.",
+            static (o, v) => o.SealsKeys = v) with { Since = Setting.OnlyHere },
     ];
 
     /// <returns>Why the server must not start, or null.</returns>
     public static string? Check(ServerOptions options) =>
         options.Proxy.IsOn && (options.EncryptionKey.Length > 0 || options.EncryptionRecoveryKey.Length > 0)
             ? "a proxy stores no data, so it cannot encrypt any; give --encryption-key and --encryption-recovery-key to the members"
-            : null;
+        : options.SealsKeys != true ? null
+        : string.IsNullOrWhiteSpace(options.EncryptionKey) ? "--seal-keys needs --encryption-key, the key that it seals with"
+        : options.CaDir.Length + options.ManagedDir.Length == 0
+            ? "--seal-keys is for a member of etcd init, join or adopt; for keys of your own, use --key-password-file"
+        : null;
 }

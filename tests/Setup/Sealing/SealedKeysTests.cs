@@ -1,0 +1,163 @@
+using Etcd.TestKit;
+using Etcd.TestKit.Processes;
+using static Setup.Machines;
+
+namespace Setup.Sealing;
+
+/// <summary>Members with <c>--seal-keys</c> (docs/secure/sealed-keys.md).</summary>
+public sealed class SealedKeysTests : IDisposable
+{
+    private const string Digests = "sha256sum ?/*/*-key.pem ?/data/audit/signing.key";
+
+    private readonly Machines _site = new();
+
+    public void Dispose() => _site.Dispose();
+
+    [Fact]
+    public async Task RunningCluster_IsSealed_AndARotationEndsTheOldCopies()
+    {
+        string[] names = ["a", "b", "c"];
+        await _site.InitAsync("a", 1, "$KEY");
+        for (int host = 2; host <= 3; host++)
+        {
+            await _site.RunAsync(Join(names[host - 1], host));
+            await _site.StartAsync(names[host - 1]);
+            await _site.UntilVotersAsync(host);
+        }
+        const string PublicKeys = "for f in ?/ssl/server.pem ?/ssl/peer.pem ?/client/client.pem; do openssl x509 -in $f -pubkey; done"
+            + " | sed -n '/BEGIN PUBLIC/{n;p}'";
+        await _site.RunAsync($"{PublicKeys} >before");
+
+        foreach (string name in names)
+            await SealAsync(name);
+        await RequireSealedAsync();
+        await _site.RunAsync($"{PublicKeys} | cmp - before && cat a.log", "stay valid", "pki rotate");
+        await _site.RunAsync($"{As("a", "pki rotate")} && {As("a", "pki retire")}");
+        foreach (string name in names)
+        {
+            await _site.RestartAsync(name);
+            await _site.UntilAsync($"{As(name, "endpoint health --cluster")} && echo all", "all\n");
+        }
+
+        await _site.RunAsync($"echo keys=$({PublicKeys} | sort -u - before | wc -l)", "keys=18");
+        await RequireSealedAsync();
+    }
+
+    [Fact]
+    public async Task Unsealing_NeedsAnExplicitFalse_AndGivesTheSameFilesBack()
+    {
+        await _site.InitAsync("a", 1, "$KEY");
+        await _site.RunAsync("(umask 077; openssl rand 32 >a/ssl/jwt-key.pem); "
+            + $"echo \"auth-token: jwt,sign-method=HS256,priv-key=$PWD/a/ssl/jwt-key.pem\" >>a/etcd.yaml; {Digests} >before");
+        await SealAsync("a");
+        await RequireSealedAsync();
+        await _site.RestartAsync("a");
+        await _site.RunAsync("grep -q SEALED a/ssl/jwt-key.pem && etcd check --config-file a/etcd.yaml");
+
+        await _site.RunAsync("sed -i /^seal-keys/d a/etcd.yaml");
+        await _site.UntilAsync(As("a", "doctor"), "could not start again");
+        await _site.StopAsync("a");
+        await _site.FailAsync("etcd --config-file a/etcd.yaml", "--seal-keys is not set");
+        await _site.FailAsync("etcdutl decrypt --data-dir a/data $KEY", "--seal-keys=false");
+        await _site.RunAsync("echo 'seal-keys: false' >>a/etcd.yaml");
+        await _site.StartAsync("a");
+
+        await _site.RunAsync($"{Digests} | cmp - before && ! grep -r SEALED a && test -z \"$(ls $RUNTIME_DIRECTORY)\"");
+    }
+
+    [Fact]
+    public async Task FirstStart_WithAWrongKey_SealsNothingUnderIt()
+    {
+        await _site.InitAsync("a", 1, "$KEY");
+        await _site.StopAsync("a");
+        await _site.RunAsync("mv key right; openssl rand -hex 32 >key; echo 'seal-keys: true' >>a/etcd.yaml");
+
+        await _site.FailAsync("etcd --config-file a/etcd.yaml", "wrong encryption key");
+
+        await _site.RunAsync("mv right key");
+        await _site.StartAsync("a");
+        await RequireSealedAsync();
+    }
+
+    [Fact]
+    public async Task Join_WithoutTheRightKey_WritesNoKey_AndCanBeRepeated()
+    {
+        const string JoinB = "etcd join --name b --address $NET.2 --dir b --token-file token --encryption-key file:own";
+        await _site.FailAsync("etcd init --name a --address $NET.1 --dir a --seal-keys", "--encryption-key");
+        await _site.InitAsync("a", 1, "$KEY --seal-keys");
+        await _site.RunAsync($"{As("a", "member invite b")} | grep -o 'etcd1-.*' >token");
+
+        await _site.FailAsync(JoinB, "does not exist", "repeat this command");
+        await _site.RunAsync($"openssl rand -hex 32 >own; ! {JoinB} && ! grep -r 'KEY-----' b", "wrong encryption key");
+        await _site.RunAsync($"cp key own; {JoinB} && {JoinB} --if-needed", "Start it", "Unchanged");
+        await _site.FailAsync(As("b", "get k"), "root's key is sealed");
+
+        await _site.StartAsync("b");
+        await RequireSealedAsync();
+    }
+
+    [Fact]
+    public async Task LostKey_IsReplacedWhileItRuns_OrWithTheRecoveryKey_AndTheArchiveNeedsOneKey()
+    {
+        await _site.RunAsync("openssl genrsa -out recovery.pem 3072 && openssl pkey -in recovery.pem -pubout -out public.pem");
+        await _site.InitAsync("a", 1, "$KEY --seal-keys --encryption-recovery-key file:public.pem --archive-url $URL");
+        await _site.RunAsync($"{As("a", "client add app --prefix /app/ --out app")} && {As("app", "put /app/k kept")}");
+        await _site.UntilAsync(As("a", "archive status"), "status   healthy");
+
+        await _site.RunAsync($"openssl rand -hex 32 >key; {As("a", "encryption rotate")}", "a: done");
+        await _site.RestartAsync("a");
+        await _site.StopAsync("a");
+        await _site.RunAsync("openssl rand -hex 32 >key; ! etcd check --config-file a/etcd.yaml", "wrong encryption key");
+        await _site.RunAsync("sed \"s|^encryption-key.*|encryption-key: file:key,file:recovery.pem|\" a/etcd.yaml >once.yaml");
+        await _site.StartAsync("a", "etcd --config-file once.yaml");
+        await RequireSealedAsync();
+        await _site.RestartAsync("a");
+        await _site.StopAsync("a");
+
+        await _site.RunAsync("rm -r a");
+        await _site.InitAsync("a", 1, "--from $URL $KEY,file:recovery.pem");
+        await _site.RunAsync($"! grep -r 'PRIVATE KEY' a && {As("app", "get /app/k")}", "kept");
+    }
+
+    [Fact]
+    public async Task SealedVault_DelaysOnlyAStart()
+    {
+        using RealVault vault = await _site.StartVaultAsync();
+        await _site.RunAsync("$VAULT secrets enable transit && $VAULT write -f transit/keys/etcd");
+        await _site.InitAsync("a", 1, "--encryption-key vault:transit/etcd --seal-keys");
+
+        await _site.RunAsync($"$VAULT operator seal && {As("a", "pki rotate")} && {As("a", "put k v")}", "the rotation is complete");
+        await _site.StopAsync("a");
+        Task start = _site.StartAsync("a");
+        await _site.UntilAsync("cat a.log", "waiting for the encryption key");
+        await _site.RunAsync($"$VAULT operator unseal {vault.UnsealKey}");
+
+        await start;
+        await RequireSealedAsync();
+    }
+
+    [Fact]
+    public async Task Token_Seals()
+    {
+        RealTool.Require("softhsm2-util", "softhsm2");
+        _site.Variables["SOFTHSM2_CONF"] = _site.PathOf("hsm.conf");
+        await _site.RunAsync("""
+            set -e; mkdir tokens; echo "directories.tokendir = $PWD/tokens" >hsm.conf; echo 123456 >pin; openssl rand 32 >aes
+            softhsm2-util --init-token --free --label t --so-pin 123456 --pin 123456
+            softhsm2-util --import aes --aes --token t --label k --id 01 --pin 123456
+            """);
+
+        await _site.InitAsync(
+            "a", 1, "--seal-keys --encryption-key 'pkcs11:token=t;object=k?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=pin'");
+
+        await RequireSealedAsync();
+    }
+
+    private async Task SealAsync(string name)
+    {
+        await _site.RunAsync($"echo 'seal-keys: true' >>{name}/etcd.yaml");
+        await _site.RestartAsync(name);
+    }
+
+    private Task<string> RequireSealedAsync() => _site.RunAsync($"{As("a", "encryption status --wait")} && ! grep -r 'PRIVATE KEY' ?/");
+}

@@ -8,7 +8,7 @@ using Etcd.Foundation.Files;
 namespace Etcd.Encryption.Sources;
 
 /// <summary>Reads the values of <c>--encryption-key</c> and <c>--encryption-recovery-key</c>.</summary>
-/// <param name="environment">Looks up a variable.</param>
+/// <param name="environment">Looks up a variable. Outside a service it may also give the file of a credential, for <c>%d/NAME</c>.</param>
 public sealed partial class KeySources(Func<string, string?> environment)
 {
     private const string Forms = "write file:PATH, vault:MOUNT/KEY or pkcs11:token=TOKEN;object=KEY?module-path=LIBRARY&pin-source=FILE";
@@ -17,6 +17,16 @@ public sealed partial class KeySources(Func<string, string?> environment)
 
     /// <inheritdoc cref="KeyPath.MakeAbsolute"/>
     public static string WithAbsolutePaths(string keys) => KeyPath.MakeAbsolute(keys);
+
+    /// <summary>The content of a key file with which a member can encrypt.</summary>
+    /// <exception cref="KeyException">It holds something else.</exception>
+    public static byte[] ReadDailyKeyFile(string path)
+    {
+        var file = new SecretFile(path, "the key file", "check the path");
+        return KeyFile.Read(file) is [RsaKey]
+            ? throw Invalid.Key($"{path} is a private recovery key", $"put a key for daily use before it: file:NEW.key,file:{path}")
+            : file.Read();
+    }
 
     /// <summary>Checks only the syntax: a source is asked when a key is needed.</summary>
     /// <param name="keys">Sources with commas between them; empty for none.</param>

@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Text;
 using Etcd.Settings;
 
@@ -47,5 +48,7 @@ internal static class KeyFlag
 
     /// <inheritdoc cref="Read" path="/param"/>
     public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) =>
-        new(name => terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name));
+        new(name => SystemdCredential.NameIn(name) is { } credential && terminal.IsConsole
+            ? ServiceCredentials.FindPath(credential)
+            : terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name));
 }

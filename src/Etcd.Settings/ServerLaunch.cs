@@ -28,11 +28,14 @@ public sealed record ServerLaunch(
         TryFromUsualUnit()?.Unit!.EnvironmentFiles.Contains(Path.GetFullPath(path)) == true;
 
     /// <returns>Null if there is none, or it starts another program, such as a shell.</returns>
-    public static ServerLaunch? TryFromUsualUnit()
+    public static ServerLaunch? TryFromUsualUnit() => TryFromUnit(UsualUnit);
+
+    /// <inheritdoc cref="TryFromUsualUnit"/>
+    public static ServerLaunch? TryFromUnit(string name)
     {
         try
         {
-            return FromUnit(UsualUnit);
+            return FromUnit(name);
         }
         catch (SettingsException)
         {

@@ -22,6 +22,9 @@ public sealed partial record ServiceUnit(
 
     public IReadOnlyList<string> SupplementaryGroups { get; private init; } = [];
 
+    /// <summary>Of two with the same name, the last counts.</summary>
+    public IReadOnlyList<UnitCredential> Credentials { get; private init; } = [];
+
     public UnitSandbox Sandbox { get; private init; } = new(static _ => []);
 
     /// <summary>The <c>Key=value</c> lines that decide what its program sees and may do. Null if another unit with the same lines would not
@@ -62,6 +65,11 @@ public sealed partial record ServiceUnit(
             EnvironmentFiles = files,
             Group = All("Group").LastOrDefault(""),
             SupplementaryGroups = [.. All("SupplementaryGroups").SelectMany(Words)],
+            Credentials =
+            [
+                .. UnitCredential.Parse(All("LoadCredential"), isEncrypted: false),
+                .. UnitCredential.Parse(All("LoadCredentialEncrypted"), isEncrypted: true),
+            ],
             Sandbox = new UnitSandbox(All),
             ExecutionSettings = isTiedToUnit ? null : [.. settings.Keys.SelectMany(key => ExecutionSetting.Copy(key, All(key)))],
         };

@@ -60,6 +60,7 @@ internal static class InitCommand
     {
         MemberFolder folder = setup.Folder;
         setup.CheckNoSettings(record, "etcd init");
+        setup.Tpm?.Bind();
         // Random, so that two clusters from the same backup differ even at the same address.
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
         _ = PeerUrls.TryNormalize([folder.PeerUrl], out IReadOnlyList<string>? urls, out _);

@@ -77,6 +77,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         if (record is null or { Stage: MemberStage.Preparing } || !Folder.HasCaOf(invitation) || !Folder.Settings.Has("name", plan.Name))
             _setup.CheckNoSettings(record, "etcd join");
         _setup.CheckNoData();
+        _setup.Tpm?.Bind();
         JoinResponse? welcome = null;
         if (record is { Stage: MemberStage.Joining } && record.Id == invitation.MemberId)
             Repeat();
@@ -126,8 +127,11 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         }
         catch (KeyException failure)
         {
+            string fix = Folder.Settings.Has(SharedSettings.Key, TpmKey.Source)
+                ? "give it the cluster's key: --tpm --encryption-key file:PATH"
+                : failure.Fix;
             throw new JoinException(
-                $"cannot seal the new member's keys: {failure.Message}", $"{failure.Fix}; then repeat this command with the same token");
+                $"cannot seal the new member's keys: {failure.Message}", $"{fix}; then repeat this command with the same token");
         }
     }
 

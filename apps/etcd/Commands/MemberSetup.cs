@@ -23,6 +23,9 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
 
     public static MemberRecord Preparing { get; } = new(MemberStage.Preparing, 0, []);
 
+    /// <summary>Null without <c>--tpm</c>.</summary>
+    public TpmKey? Tpm { get; } = TpmKey.TakeFrom(plan, run);
+
     public MemberFolder Folder { get; } = new(plan, run.Terminal);
 
     /// <summary>A member that is known by a host name listens on every address.</summary>

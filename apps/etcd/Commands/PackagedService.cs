@@ -15,7 +15,9 @@ internal static class PackagedService
 {
     public const string Folder = "/etc/etcd", LogFolder = "/var/log/etcd", DropIn = $"{DropIns}/managed.conf";
 
-    private const string Defaults = "/etc/default/etcd", DropIns = "/etc/systemd/system/etcd.service.d";
+    public const string DropIns = "/etc/systemd/system/etcd.service.d";
+
+    private const string Defaults = "/etc/default/etcd";
     private const string WithoutService = "to keep everything in a folder instead, add --dir DIR";
 
     private static readonly string[] s_unitFolders = ["/lib", "/usr/lib", "/usr/local/lib", "/etc"];

@@ -20,7 +20,7 @@ internal static partial class KeyPath
         path = SystemdCredential.Expand(path, environment);
         return SystemdCredential.NameIn(path) is not { } name
             ? Path.GetFullPath(path)
-            : throw Invalid.Key(
+            : environment(path) ?? throw Invalid.Key(
                 $"{path} is a credential of systemd, and {SystemdCredential.FolderVariable} is not set", SystemdCredential.FixFor(name));
     }
 

@@ -1,0 +1,77 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Etcd.Settings;
+
+/// <summary>The file from which systemd loads one of a unit's credentials.</summary>
+public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
+{
+    /// <summary>The ids with which an encrypted credential begins, by what decrypts it.</summary>
+    private const string TpmId = "0c7cc07b117645919c4b0bea08bc20fe", HostAndTpmId = "93a894094874449090caf2fc93cab553",
+        HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
+
+    /// <summary>Whether only this machine's TPM decrypts it; null if the file is unreadable or of an unknown kind.</summary>
+    public bool? NeedsTpm()
+    {
+        try
+        {
+            return !IsEncrypted ? false : Convert.ToHexStringLower([.. Convert.FromBase64String(File.ReadAllText(Path)).Take(16)]) switch
+            {
+                TpmId or HostAndTpmId => true,
+                HostId => false,
+                _ => null,
+            };
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Needs root.</summary>
+    /// <exception cref="SettingsException">systemd cannot decrypt it.</exception>
+    public byte[] Decrypt() => RunTool([], "decrypt", Path, "-");
+
+    /// <summary>Makes the content of an encrypted credential that needs both the TPM and root's rights on this machine.</summary>
+    /// <exception cref="SettingsException">The machine has no usable TPM.</exception>
+    public byte[] BindToTpm(byte[] plain)
+    {
+        byte[] bound = RunTool(plain, "encrypt", "--with-key=host+tpm2", "-", "-");
+        // Encryption can succeed where decryption does not.
+        RunTool(bound, "decrypt", "-", "-");
+        return bound;
+    }
+
+    /// <summary>Reads the values of <c>LoadCredential=</c> or <c>LoadCredentialEncrypted=</c>.</summary>
+    internal static IEnumerable<UnitCredential> Parse(IEnumerable<string> values, bool isEncrypted) =>
+        from value in values
+        let parts = value.Split(':', 2)
+        let store = isEncrypted ? "/etc/credstore.encrypted" : "/etc/credstore"
+        select new UnitCredential(parts[0], System.IO.Path.Combine(store, parts[^1]), isEncrypted);
+
+    private byte[] RunTool(byte[] input, params string[] arguments)
+    {
+        var start = new ProcessStartInfo("systemd-creds", [$"--name={Name}", .. arguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
+        try
+        {
+            using Process tool = Process.Start(start)!;
+            using var output = new MemoryStream();
+            tool.StandardInput.BaseStream.Write(input);
+            tool.StandardInput.Close();
+            tool.StandardOutput.BaseStream.CopyTo(output);
+            string error = tool.StandardError.ReadToEnd().Trim().ReplaceLineEndings("; ");
+            tool.WaitForExit();
+            return tool.ExitCode == 0 ? output.ToArray() : throw new SettingsException($"systemd-creds {arguments[0]}: {error}");
+        }
+        catch (Exception failure) when (failure is Win32Exception or IOException)
+        {
+            throw new SettingsException($"cannot run systemd-creds, which comes with systemd 250 and later: {failure.Message}");
+        }
+    }
+}

@@ -2,6 +2,7 @@ using Etcd.Doctor.Facts;
 using Etcd.Doctor.Security;
 using Etcd.Protocol.Security;
 using Kind = Etcd.Protocol.Security.FileFacts.Types.Kind;
+using static Etcd.Protocol.Security.DiskSecret.Types.Kind;
 
 namespace Etcd.Doctor.Tests;
 
@@ -38,6 +39,7 @@ public sealed class SecurityTests
         ["audit"] = static r => r.Audit.LostLines = 1,
         ["encryption"] = static r => r.Encryption.PlainFiles = 1,
         ["recovery-key"] = static r => r.Encryption.HasRecoveryKey = false,
+        ["stolen-disk"] = static r => r.Disk = new() { SealsKeys = true, Secrets = { new DiskSecret { Kind = TlsKey, Place = "a" } } },
         ["backup"] = static r => r.Backup.Problems.Add("it lags"),
     };
 
@@ -263,6 +265,7 @@ public sealed class SecurityTests
             Files = { File(Kind.DataDirectory, "700"), File(Kind.DataFile, "600"), File(Kind.Certificate, "644"), File(Kind.Key, "400") },
             Audit = new AuditFacts { Path = "-" },
             Encryption = new EncryptionFacts { HasRecoveryKey = true },
+            Disk = new DiskFacts(),
             Backup = new BackupFacts { IsRestorable = true },
         },
     };

@@ -9,7 +9,7 @@ public static class ScratchMachine
         mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work machine root
         mount -t proc proc root/proc; mount -t tmpfs run root/run; mount -t tmpfs dev root/dev
         for name in null urandom; do touch root/dev/$name; mount --bind /dev/$name root/dev/$name; done
-        mkdir root/given; mount --bind -o ro "$1" root/given
+        mkdir -m 1777 root/dev/shm; mkdir root/given; mount --bind -o ro "$1" root/given
         ip link set lo up
         exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DOTNET_ROOT="$2" chroot root sh -ec "$script"
         """;

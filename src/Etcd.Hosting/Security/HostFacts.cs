@@ -22,6 +22,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
         facts.Peer = Describe(policies.Peer, options.PeerTls, options.ListenPeerUrls);
         facts.WeakCipherSuites.AddRange(policies.Client.WeakCipherSuites);
         facts.Files.AddRange(MemberFiles.Describe(options, [policies.Client.Settings, policies.Peer.Settings]));
+        facts.Disk = new DiskSecrets(options).Describe([policies.Client.Settings, policies.Peer.Settings]);
     }
 
     private ProcessFacts DescribeProcess() => new()

@@ -37,21 +37,28 @@ internal static class MemberFiles
     public static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
         .Where(part => part.StartsWith(prefix, StringComparison.Ordinal)).Select(part => part[prefix.Length..]);
 
+    /// <summary>The files of the encryption key, and what opens a key in Vault or in a token.</summary>
+    public static IEnumerable<string> KeySourceFiles(ServerOptions options) =>
+    [
+        .. PathsIn(options.EncryptionKey, "file:"),
+        .. options.EncryptionKey.Split(',', '?', '&').Select(static part => part.Split('=', 2))
+            .Where(static pair => pair is ["token-file" or "pin-source", _])
+            .Select(static pair => Uri.UnescapeDataString(pair[1]).Replace("file:", "", StringComparison.Ordinal)),
+    ];
+
     /// <summary>The keys of the CAs, and root's.</summary>
-    private static IEnumerable<string> ManagedKeys(ServerOptions options) => !Directory.Exists(options.CaDir) ? [] :
+    public static IEnumerable<string> ManagedKeys(ServerOptions options) => !Directory.Exists(options.CaDir) ? [] :
     [
         .. AuthorityFolder.SecretFiles(options.CaDir),
         Path.Combine(new ClusterLayout(Path.Combine(options.CaDir, "..")).ClientFolder, "client-key.pem"),
+        new ClusterLayout(Path.Combine(options.CaDir, "..")).Client.SealedKey,
     ];
 
     private static IEnumerable<string> OtherSecrets(ServerOptions options) =>
     [
         .. PathsIn(options.AuthToken, "priv-key="),
         options.KeyPasswordFile,
-        .. PathsIn(options.EncryptionKey, "file:"),
-        // What opens a key in Vault or in a token.
-        .. options.EncryptionKey.Split(',', '?', '&').Select(static part => part.Split('=', 2))
-            .Where(static pair => pair is ["token-file" or "pin-source", _]).Select(static pair => pair[1]),
+        .. KeySourceFiles(options),
         options.Member.Audit.Path.Length > 0 ? AuditLog.SigningKeyPath(options.Member.Audit, options.Member.AuditDirectory) : "",
     ];
 

@@ -32,6 +32,7 @@ public sealed class SealedKeysTests : IDisposable
             await SealAsync(name);
         await RequireSealedAsync();
         await _site.RunAsync($"{PublicKeys} | cmp - before && cat a.log", "stay valid", "pki rotate");
+        await _site.FailAsync(As("a", "doctor --security"), $"deleted blocks ({_site.PathOf("a/ca/ca-key.pem")}");
         await _site.RunAsync($"{As("a", "pki rotate")} && {As("a", "pki retire")}");
         foreach (string name in names)
         {
@@ -40,6 +41,7 @@ public sealed class SealedKeysTests : IDisposable
         }
 
         await _site.RunAsync($"echo keys=$({PublicKeys} | sort -u - before | wc -l)", "keys=18");
+        await _site.FailAsync(As("a", "doctor --security"), $"deleted blocks ({_site.PathOf("a/data/audit/signing.key")})");
         await RequireSealedAsync();
     }
 
@@ -125,6 +127,7 @@ public sealed class SealedKeysTests : IDisposable
         using RealVault vault = await _site.StartVaultAsync();
         await _site.RunAsync("$VAULT secrets enable transit && $VAULT write -f transit/keys/etcd");
         await _site.InitAsync("a", 1, "--encryption-key vault:transit/etcd --seal-keys");
+        await _site.FailAsync(As("a", "doctor --security"), "VAULT_TOKEN in its settings");
 
         await _site.RunAsync($"$VAULT operator seal && {As("a", "pki rotate")} && {As("a", "put k v")}", "the rotation is complete");
         await _site.StopAsync("a");
@@ -150,6 +153,7 @@ public sealed class SealedKeysTests : IDisposable
         await _site.InitAsync(
             "a", 1, "--seal-keys --encryption-key 'pkcs11:token=t;object=k?module-path=/usr/lib/softhsm/libsofthsm2.so&pin-source=pin'");
 
+        await _site.FailAsync(As("a", "doctor --security"), $"sealed keys ({_site.PathOf("pin")})");
         await RequireSealedAsync();
     }
 

@@ -17,6 +17,7 @@ internal static class DataRules
         new("audit", "An audit log records who does what", [], IsAudited),
         new("encryption", "The data is encrypted on disk", [], IsEncrypted),
         new("recovery-key", "A second key can open the encrypted data", [], HasRecoveryKey),
+        StolenDiskRule.Rule,
         new("backup", "Every write is backed up", [], IsBackedUp),
     ];
 

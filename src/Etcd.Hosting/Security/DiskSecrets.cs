@@ -1,0 +1,157 @@
+using Etcd.Audit.Writing;
+using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Enrollment.Sealing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Certificates;
+using Etcd.Hosting.Configuration;
+using Etcd.Pki.Errors;
+using Etcd.Protocol.Security;
+using Etcd.Settings;
+using Etcd.Tls;
+using Kind = Etcd.Protocol.Security.DiskSecret.Types.Kind;
+
+namespace Etcd.Hosting.Security;
+
+/// <summary>Lists the secrets that a copy of this machine's disks would give away (docs/secure/sealed-keys.md#check). Used once.</summary>
+internal sealed class DiskSecrets(ServerOptions options)
+{
+    private const int MaxKeyBytes = 64 << 10, MaxEntries = 2000, MaxDepth = 3;
+
+    private static readonly string[] s_bucketFiles =
+        ["AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "AZURE_FEDERATED_TOKEN_FILE", "GOOGLE_APPLICATION_CREDENTIALS"];
+
+    private readonly DiskFacts _facts = new() { SealsKeys = options.KeyProtection.Seals };
+    private int _entries;
+
+    public DiskFacts Describe(TlsSettings[] sides)
+    {
+        AddFiles(Kind.RootKey, MemberFiles.ManagedKeys(options).Concat(MemberFiles.PathsIn(options.AuthToken, "priv-key=")));
+        // An adopted member's flags still name its earlier files.
+        string[] tlsKeys =
+        [
+            .. sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile }), options.Discovery.KeyFile,
+            options.Given.GetValueOrDefault("key-file", ""), options.Given.GetValueOrDefault("peer-key-file", ""),
+        ];
+        AddFiles(Kind.TlsKey, tlsKeys);
+        AddFiles(Kind.AuditKey, [AuditLog.SigningKeyPath(options.Member.Audit, options.Member.AuditDirectory)]);
+        AddFiles(Kind.KeyPassword, [options.KeyPasswordFile]);
+        AddLogins();
+        if (KeeperSetup.PkiOf(options, Logger.None) is { } pki)
+        {
+            AddExposedKeys(new MemberKeyFiles(pki));
+            AddStrayKeys(Path.GetDirectoryName(pki.CaDirectory)!, MaxDepth);
+        }
+        foreach (string key in tlsKeys.Where(static path => path.Length > 0))
+            AddStrayKeys(Path.GetDirectoryName(Path.GetFullPath(key))!, depth: 0);
+        if (ReadText("/proc/swaps")?.Trim().Split('\n')[1..].Any(static line => !line.Contains("zram", StringComparison.Ordinal)) == true)
+            Add(Kind.Unknown, "the swap space");
+        return _facts;
+    }
+
+    private static string Variable(string name) => Environment.GetEnvironmentVariable(name) ?? "";
+
+    /// <returns>Null if it cannot be read.</returns>
+    private static string? ReadText(string path)
+    {
+        try
+        {
+            return TextFile.DecodePem(SmallFile.Read(path, MaxKeyBytes, out _));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsOnDisk(string path) => FileStatus.Read(path) is { IsStream: false } && !MemoryFiles.Has(path);
+
+    private static bool IsProtected(string path) =>
+        ReadText(path) is { } text && (KeyProtection.IsSealed(text) || KeyProtection.IsEncrypted(text));
+
+    private void AddLogins()
+    {
+        AddFiles(Kind.KeySource, MemberFiles.KeySourceFiles(options).Append(Variable("VAULT_CLIENT_KEY")));
+        if (options.EncryptionKey.Contains("pin-value=", StringComparison.Ordinal))
+            Add(Kind.KeySource, "the PIN in its settings");
+        string[] inHome = [".aws/credentials", ".config/gcloud/application_default_credentials.json"];
+        AddFiles(Kind.BucketLogin, s_bucketFiles.Select(Variable).Concat(inHome.Select(static file => Path.Join(Variable("HOME"), file))));
+        string awsConfig = Variable("AWS_CONFIG_FILE") is [_, ..] named ? named : Path.Join(Variable("HOME"), ".aws/config");
+        if (IsOnDisk(awsConfig) && ReadText(awsConfig)?.Contains("aws_secret_access_key", StringComparison.OrdinalIgnoreCase) == true)
+            Add(Kind.BucketLogin, awsConfig);
+        // Whatever has set a variable will set it again after a reboot, so it counts as stored.
+        foreach (OutsideService service in OutsideService.All)
+        {
+            foreach (string name in service.Login.Where(static name => ServiceVariables.IsSecret(name) && Variable(name).Length > 0))
+                Add(service == OutsideService.Vault ? Kind.KeySource : Kind.BucketLogin, $"{name} in its settings");
+        }
+    }
+
+    private void AddFiles(Kind kind, IEnumerable<string> paths)
+    {
+        foreach (string given in paths.Where(static path => path.Length > 0))
+        {
+            string path = Path.GetFullPath(SystemdCredential.Expand(given, Variable));
+            if (Path.GetDirectoryName(path) == Variable(SystemdCredential.FolderVariable) && !IsProtected(path))
+                AddCredential(kind, path);
+            else if (IsOnDisk(path) && !IsProtected(path))
+                Add(kind, path);
+        }
+    }
+
+    /// <summary>The credential itself is in memory, in a folder with the unit's name. What counts is the file that systemd loads.</summary>
+    private void AddCredential(Kind kind, string path)
+    {
+        UnitCredential? source = ServerLaunch.TryFromUnit(Path.GetFileName(Path.GetDirectoryName(path)!))?.Unit!.Credentials
+            .LastOrDefault(each => each.Name == Path.GetFileName(path));
+        if (source?.NeedsTpm() is not { } needsTpm)
+            Add(Kind.Unknown, source?.Path ?? $"the source of {path}");
+        else if (!needsTpm && !MemoryFiles.Has(source.Path))
+            Add(kind, source.Path);
+    }
+
+    private void AddExposedKeys(MemberKeyFiles keys)
+    {
+        try
+        {
+            Array.ForEach(keys.Exposed.Among(keys.Paths), path => Add(Kind.ExposedKey, Path.GetFullPath(path)));
+        }
+        catch (PkiException)
+        {
+            Add(Kind.Unknown, keys.Exposed.ListFile);
+        }
+    }
+
+    /// <summary>Copies, the files of an earlier member, and those that were issued for a client.</summary>
+    private void AddStrayKeys(string folder, int depth)
+    {
+        if (!IsOnDisk(folder) || folder == Path.GetFullPath(options.Member.MemberDirectory) || Path.GetFileName(folder) == "lost+found")
+            return;
+        try
+        {
+            foreach (string path in Directory.EnumerateFileSystemEntries(folder).Order(StringComparer.Ordinal).Where(IsOnDisk))
+            {
+                if (++_entries > MaxEntries)
+                    throw new IOException("too many files");
+                if (!Directory.Exists(path))
+                    AddFiles(Kind.StrayKey, LooksLikeAKey(path) ? [path] : []);
+                else if (depth > 0)
+                    AddStrayKeys(path, depth - 1);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            Add(Kind.Unknown, folder);
+        }
+
+        static bool LooksLikeAKey(string path) => Path.GetExtension(path) == ".key" || (ReadText(path) is { } text
+            ? text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
+            : Path.GetFileName(path).Contains(".pem", StringComparison.Ordinal) || path.EndsWith("key", StringComparison.Ordinal));
+    }
+
+    private void Add(Kind kind, string place)
+    {
+        if (!_facts.Secrets.Any(known => known.Place == place))
+            _facts.Secrets.Add(new DiskSecret { Kind = kind, Place = place });
+    }
+}

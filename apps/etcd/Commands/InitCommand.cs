@@ -7,6 +7,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration;
 using Etcd.Networking.Sockets;
+using Etcd.Pki.Managed;
 using Etcd.Restoring;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
@@ -28,7 +29,7 @@ internal static class InitCommand
                 its data, CAs, clients and settings. Without --dir it prepares the packaged service, in /etc/etcd.
                 """,
             Run = run => RunAsync(plan, run),
-        }.With([.. PlanFlags.OfInit(plan), .. BackupFlags.All()]);
+        }.With([.. PlanFlags.OfInit(plan), .. CompanyFlags.All(), .. BackupFlags.All()]);
     }
 
     private static async Task RunAsync(MemberPlan plan, CommandRun run)
@@ -59,6 +60,10 @@ internal static class InitCommand
     private static async Task CreateAsync(MemberPlan plan, MemberSetup setup, MemberRecord? record, BackupFlags? from, CommandRun run)
     {
         MemberFolder folder = setup.Folder;
+        var company = CompanyFlags.Read(run.Flags);
+        if (company is not null && from is not null)
+            throw new UsageException("--from keeps the backup's CAs; to change them, run etcdctl pki rotate --ca-request afterwards");
+        var cas = new NewCas(folder, company);
         setup.CheckNoSettings(record, "etcd init");
         setup.Tpm?.Bind();
         // Random, so that two clusters from the same backup differ even at the same address.
@@ -81,17 +86,20 @@ internal static class InitCommand
             setup.CheckNoData();
         setup.WarnOfHostName();
         (ClusterAuthority authority, ClusterSettings shared) =
-            restore is null ? (ClusterAuthority.Create(TimeProvider.System), new ClusterSettings()) : await restore.PrepareAsync(plan.Name);
+            restore is null ? (cas.Choose(), new ClusterSettings()) : await restore.PrepareAsync(plan.Name);
         // The four members that make a cluster of five can join before any of them is promoted.
         shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
 
         setup.Begin(MemberSetup.Preparing);
         setup.ChangeSettings(merge => merge.Apply(own, shared));
+        if (cas.TryRequest(authority, run))
+            return;
         folder.WriteCertificates(authority, self.Id, otherEndpoints: []);
         string done = restore is null
             ? $"Created a cluster in {folder.Root}, with {plan.Name} as its first member."
             : await restore.CompleteAsync();
         setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
+        cas.CloseRequest();
         restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);
         await setup.ReportChangeAsync(self.Id, restored: restore?.Result);

@@ -80,6 +80,8 @@ internal sealed class MemberFolder
 
     public string Address => _member.Address;
 
+    public IEnumerable<string> ChosenHosts => _member.OtherNames.Prepend(Address);
+
     public string PeerUrl => $"https://{_member.UrlHost}:{_plan.PeerPort}";
 
     public string ClientUrl => $"https://{_member.UrlHost}:{_plan.ClientPort}";
@@ -139,6 +141,8 @@ internal sealed class MemberFolder
             Files = files,
         };
         certificates.Ensure(new CertificateIssuer(authority, lifetime, TimeProvider.System), memberId);
+        if (authority.FindForbidden(EtcdRole.Server, ChosenHosts, TimeProvider.System.GetUtcNow()) is [_, ..] forbidden)
+            _terminal.Error.WriteLine($"warning: the company's root does not vouch for {string.Join(", ", forbidden)}; see etcdctl doctor");
         Endpoints.Create([ClientUrl, .. otherEndpoints], isWritable: !IsPackaged);
     }
 

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
@@ -22,6 +23,7 @@ internal sealed class ManagedRotation(Invocation invocation)
 
     private readonly HashSet<string> _told = [];
     private int _stepsTold;
+    private bool _hasBegun;
 
     public static IEnumerable<Flag> Flags =>
     [
@@ -29,6 +31,9 @@ internal sealed class ManagedRotation(Invocation invocation)
         Flag.Bool("skip-clients", value: false, "without --out: go on without clients that still use the old CA, which cuts them off"),
         Flag.Bool("wait", value: true, "without --out: wait for members and clients; if false, exit with 1 instead"),
     ];
+
+    /// <summary>Null unless the command has one of those flags.</summary>
+    public CompanyFlags? Company { get; init; }
 
     private bool Waits => invocation.Flags.IsOn("wait");
 
@@ -51,7 +56,8 @@ internal sealed class ManagedRotation(Invocation invocation)
             settings = settings with { CommandTimeout = s_roundLimit };
         request.SkipMembers.AddRange(invocation.Flags.List("skip-members"));
         request.SkipClients = invocation.Flags.IsOn("skip-clients");
-        request.Generation = request.Stolen || request.Retire ? -1 : 0;
+        (request.CaRequest, request.CaCertificate) = (Company is { RequestFile.Length: > 0 }, Company?.Certificates ?? "");
+        request.Generation = Company is not null ? 1 : request.Stolen || request.Retire ? -1 : 0;
         int staleRounds = 0;
         for (TimeSpan pause = s_firstPause; _stepsTold < LastStep;)
         {
@@ -59,13 +65,19 @@ internal sealed class ManagedRotation(Invocation invocation)
             if (response is not null)
             {
                 CheckUnderstood(request, response);
-                request.Generation = response.Generation;
+                (_hasBegun, request.Generation) = (true, Company is null ? response.Generation : request.Generation);
                 request.Stolen |= response.Stolen;
                 if (response.Step >= LastStep)
                     await ConfirmBackupAsync(settings);
                 Tell(request, response);
                 if (response.Step >= LastStep)
                     Report(response);
+            }
+            if (response is { CaRequest.Length: > 0 })
+            {
+                Tell(PkiCommands.Guard(() => Company!.WriteRequest(response.CaRequest, "run: etcdctl pki rotate")));
+                Report(response);
+                return;
             }
             if (response is { CallerMustRenew: true, Stolen: true })
             {
@@ -102,7 +114,7 @@ internal sealed class ManagedRotation(Invocation invocation)
         {
             string line = await Failure.DescribeAsync(failure, settings, invocation.Terminal);
             // The last step also closes connections of the old CA, which may be this one if two commands run at once.
-            if (request.Generation <= 0 || !Waits || failure.Code is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded))
+            if (!_hasBegun || !Waits || failure.Code is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded))
                 throw new ExitException(ExitCode.Error, line);
             Tell($"waiting for the cluster: {line}");
             return null;
@@ -118,10 +130,10 @@ internal sealed class ManagedRotation(Invocation invocation)
             Tell("no encrypted archive keeps the CAs: copy a member's --ca-dir to a safe place, because earlier copies are outdated");
     }
 
-    /// <summary>An earlier release overlooks these two fields, and reports success.</summary>
-    private static void CheckUnderstood(RotateRequest request, RotateResponse response)
+    /// <summary>An earlier release overlooks these fields, and reports success.</summary>
+    private void CheckUnderstood(RotateRequest request, RotateResponse response)
     {
-        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire))
+        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire) || (Company is not null && !response.ForCompany))
         {
             throw new ExitException(
                 ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
@@ -182,6 +194,8 @@ internal sealed class ManagedRotation(Invocation invocation)
             foreach (string line in Describe(++_stepsTold, request, response))
                 Tell(line);
         }
+        foreach (string note in response.Notes)
+            Tell($"note: {note}");
         foreach (Obstacle skipped in response.Skipped)
         {
             Tell(skipped.IsMember
@@ -194,7 +208,10 @@ internal sealed class ManagedRotation(Invocation invocation)
             return;
         string[] members =
             [.. response.WaitingFor.Concat(response.Skipped).Where(static one => one.IsMember).Select(static one => one.Name)];
-        Tell($"to cut them off instead: etcdctl pki {(request.Retire ? "retire" : "rotate")}"
+        string command = request.Retire ? "etcdctl pki retire"
+            : response.Step < 2 && (Company is not null || request.SelfSigned) ? "repeat the command with"
+            : "etcdctl pki rotate";
+        Tell($"to cut them off instead: {command}"
             + (members.Length > 0 ? $" --skip-members {ShellWord.Quote(string.Join(',', members))}" : "")
             + (response.WaitingFor.Any(static one => !one.IsMember) ? " --skip-clients" : ""));
     }

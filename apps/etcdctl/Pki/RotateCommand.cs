@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;
@@ -10,6 +11,7 @@ namespace Etcdctl.Pki;
 /// <summary><c>pki rotate</c>: a new CA for a running cluster, in three stages; or by <see cref="ManagedRotation"/>.</summary>
 internal static class RotateCommand
 {
+    private const string SelfSigned = "self-signed";
     private const string CopyMembers = "copy every NAME/ssl to its member; members read the files at the next handshake";
     private const string CopyClients = "copy client/ and every clients/NAME to the clients";
     private const string RestartGo = "restart members that run Go's etcd, one after the other: they read CAs only when they start";
@@ -51,12 +53,22 @@ internal static class RotateCommand
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"),
         Flag.Bool("stolen", value: false, "the old CAs' keys may be stolen: leave no trust in them, which cuts off running clients"),
+        .. CompanyFlags.All(),
+        Flag.Bool(SelfSigned, value: false, "leave the company's root, which cuts off the clients that trust only that root"),
         .. ManagedRotation.Flags,
     ]);
 
-    private static Task RunAsync(Invocation invocation) => ManagedRotation.IsMeant(invocation, s_folderFlags)
-        ? new ManagedRotation(invocation).RunAsync(new RotateRequest { Stolen = invocation.Flags.IsOn("stolen") })
-        : RotateFolderAsync(invocation);
+    private static Task RunAsync(Invocation invocation)
+    {
+        CompanyFlags? company = PkiCommands.Guard(() => CompanyFlags.Read(invocation.Flags));
+        var request = new RotateRequest { Stolen = invocation.Flags.IsOn("stolen"), SelfSigned = invocation.Flags.IsOn(SelfSigned) };
+        if (company is not null && (request.Stolen || request.SelfSigned))
+            throw Invocation.BadArguments("--stolen and --self-signed wait for no signature; rotate with --ca-request afterwards");
+        if (ManagedRotation.IsMeant(invocation, s_folderFlags))
+            return new ManagedRotation(invocation) { Company = company }.RunAsync(request);
+        return company is null && !request.SelfSigned ? RotateFolderAsync(invocation) : throw Invocation.BadArguments(
+            "--ca-request, --ca-certificate and --self-signed are for a cluster that etcd init has made; source root's etcdctl.env");
+    }
 
     private static async Task RotateFolderAsync(Invocation invocation)
     {

@@ -14,6 +14,7 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Membership;
+using Etcd.TestKit.Keys;
 using Google.Protobuf;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
@@ -208,16 +209,20 @@ internal sealed class ManagedCluster
     /// <summary>The last one may begin just before the faults end.</summary>
     private async Task RotateAsync()
     {
+        var company = new TestCompany(_world.Began);
+        var signing = SimRandom.For(_world.Plan.Seed, "company");
         do
         {
             await _world.PauseAsync(_process, _chance.Between(s_pause, s_pause * 20));
+            CompanyRounds? signer = signing.Chance(4000) ? new(company, _world.Began) : null;
             long goal = 0;
             RotateResponse? round;
             do
             {
                 await _world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 2));
-                round = await CallAsync(
-                    _process, (life, shown) => life.Managed.Services.Rotation.RunAsync(RequestAt(life, goal), shown, default));
+                round = await CallAsync(_process, (life, shown) => life.Managed.Services.Rotation.RunAsync(
+                    signer?.Complete(RequestAt(life, goal)) ?? RequestAt(life, goal), shown, default));
+                signer?.Sign(round);
                 _world.Note(_process, $"pki rotate → {round}");
                 (_lastRound, goal) = (round ?? _lastRound, round?.Generation ?? goal);
             }
@@ -232,6 +237,7 @@ internal sealed class ManagedCluster
     private RotateRequest RequestAt(ManagedLife life, long goal) => new()
     {
         Generation = goal,
+        SelfSigned = true,
         SkipMembers =
         {
             life.Member.Cluster.Current.Members.Where(one => _world.LoadIsOver && !Wanted.Any(machine => machine.Answers(one.PeerUrls[0])))

@@ -13,7 +13,7 @@ namespace Etcd.Enrollment.Authority;
 /// long as it exists. Thread-safe.</remarks>
 internal static class AuthorityFolder
 {
-    private const string RotationFile = "rotation.pem", CrossFile = "cross.pem";
+    private const string RotationFile = "rotation.pem", CrossFile = "cross.pem", CompanyFile = "company.pem";
 
     /// <summary>Held by whoever reads or replaces these files.</summary>
     public static Lock Lock { get; } = new();
@@ -33,7 +33,7 @@ internal static class AuthorityFolder
             {
                 if (files.Exists(rotation))
                     return ClusterAuthority.Parse(files.ReadSecretText(rotation));
-                var current = new CaSet(ReadCa(files, ClientPath(folder)), ReadCa(files, PeerPath(folder)));
+                var current = new CaSet(ReadClientCa(files, folder), ReadCa(files, PeerPath(folder)));
                 return new ClusterAuthority(current) { Bridge = ReadBridge(files, folder) };
             }
         }
@@ -57,7 +57,7 @@ internal static class AuthorityFolder
     /// <exception cref="PkiException">A file cannot be written.</exception>
     public static void Write(string folder, ClusterAuthority authority, ManagedFiles files)
     {
-        string rotation = Path.Combine(folder, RotationFile), cross = Path.Combine(folder, CrossFile);
+        string rotation = Path.Combine(folder, RotationFile);
         lock (Lock)
         {
             files.CreateFolder(folder, FilePermissions.PrivateDirectory);
@@ -67,10 +67,14 @@ internal static class AuthorityFolder
             WriteCa(files, ClientPath(folder), authority.Current.Client);
             WriteCa(files, PeerPath(folder), authority.Current.Peer);
             List<string> unused = [];
-            if (authority.Bridge.CrossSigned is { Length: > 0 } crossSigned)
-                files.Write(cross, crossSigned, AtomicFile.PublicMode);
-            else
-                unused.Add(cross);
+            (string, string?)[] chains = [(CrossFile, authority.Bridge.CrossSigned), (CompanyFile, authority.Current.Client.Company?.Pem)];
+            foreach ((string name, string? chain) in chains)
+            {
+                if (string.IsNullOrEmpty(chain))
+                    unused.Add(Path.Combine(folder, name));
+                else
+                    files.Write(Path.Combine(folder, name), chain, AtomicFile.PublicMode);
+            }
             if (authority.Bridge.Kept is { } kept)
                 WriteCa(files, KeptPath(folder), kept);
             else
@@ -101,6 +105,14 @@ internal static class AuthorityFolder
         return new Bridge(
             ClusterAuthority.CheckedCertificates(blocks.Select(static block => PemBlock.Write(block.Label, block.Bytes))),
             files.Exists(KeptPath(folder).Certificate) ? ReadCa(files, KeptPath(folder)) : null);
+    }
+
+    private static Ca ReadClientCa(ManagedFiles files, string folder)
+    {
+        (Ca ca, string company) = (ReadCa(files, ClientPath(folder)), Path.Combine(folder, CompanyFile));
+        return !files.Exists(company) ? ca
+            : PemBlock.ReadAll(files.ReadText(company)) is [_, ..] chain ? ca.Under(chain)
+            : throw new PkiException($"{company} is not in PEM form");
     }
 
     private static Ca ReadCa(ManagedFiles files, PairPath path) =>

@@ -30,9 +30,12 @@ public sealed record Bridge(string CrossSigned, Ca? Kept)
         // Every bundle since has the kept CA.
         if (Kept is not null)
             return this;
+        // Their bundles have the company's root. A second issuer would hide the way to it from OpenSSL, which tries only one.
+        if (this == None && old.Company is { } company && company.Root == successor.Company?.Root)
+            return this;
         using X509Certificate2 from = old.ReadCertificate(), to = successor.ReadCertificate();
         if (!CrossCertificates.CanExtend(CrossSigned, from))
-            return this with { Kept = old };
+            return this with { Kept = old with { Company = null } };
         using PrivateKey key = PrivateKeyReader.Read(old.KeyPem);
         return this with { CrossSigned = CrossCertificates.Sign(to, from, key) + CrossSigned };
     }

@@ -12,6 +12,9 @@ namespace Etcd.Enrollment.Authority;
 /// <summary>One CA with its private key.</summary>
 public sealed record Ca(string CertificatePem, string KeyPem)
 {
+    /// <summary>Null unless a company's CA has signed its key too.</summary>
+    public CompanyChain? Company { get; internal init; }
+
     /// <summary>SHA-256 of its SubjectPublicKeyInfo.</summary>
     public byte[] Pin
     {
@@ -52,6 +55,17 @@ public sealed record Ca(string CertificatePem, string KeyPem)
     public override string ToString() => Convert.ToHexStringLower(Pin);
 
     internal bool Is(byte[] certificateDer) => PemBlock.Write("CERTIFICATE", certificateDer) == CertificatePem;
+
+    /// <param name="chain">As it was stored; empty for none.</param>
+    /// <exception cref="PkiException">The chain is cut off, or is that of another CA.</exception>
+    internal Ca Under(IEnumerable<PemBlock> chain)
+    {
+        var company = new CompanyChain(string.Concat(chain.Select(static block => PemBlock.Write("CERTIFICATE", block.Bytes))));
+        return company.Pem.Length == 0 ? this
+            : company.Certificates is [var first, .., var root] && first.Subject == Subject && CompanyChain.IsRoot(root)
+                ? this with { Company = company }
+            : throw new PkiException($"the company's certificates do not lead from \"{Subject}\" to a root");
+    }
 
     /// <exception cref="PkiException">It is not a CA's certificate with its key.</exception>
     internal Ca Checked()

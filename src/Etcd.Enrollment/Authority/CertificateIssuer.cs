@@ -54,6 +54,11 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
         }
         using PrivateKey caKey = PrivateKeyReader.Read(signer.KeyPem);
         var leaf = new ClusterCertificates.Leaf(key, role, holder.ToSubject(), AlternativeNames.FromHosts(hosts));
-        return ClusterCertificates.Sign(leaf, ca, caKey, now - Backdate, now + lifetime);
+        return ClusterCertificates.Sign(leaf, ca, caKey, now - Backdate, EndOf(role, now));
     }
+
+    /// <summary>A server certificate ends with the company's, except in its last hour: clients with the cluster's own CA go on after it.
+    /// </summary>
+    private DateTimeOffset EndOf(EtcdRole role, DateTimeOffset now) =>
+        authority.CompanyOf(role, now)?.End is { } end && end > now.AddHours(1) && end < now + lifetime ? end : now + lifetime;
 }

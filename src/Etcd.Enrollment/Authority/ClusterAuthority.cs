@@ -12,10 +12,11 @@ namespace Etcd.Enrollment.Authority;
 /// <remarks>Immutable. Its text is described in docs/formats/certificates.md.</remarks>
 public sealed record ClusterAuthority
 {
-    /// <summary>Of its text. Without a bridge that is written as version 1.</summary>
-    internal const int Version = 2;
+    /// <summary>The latest version of its text. The earliest one that can hold it is written.</summary>
+    internal const int Version = 3;
 
-    private const string Magic = "etcd-authority";
+    private const string Magic = "etcd-authority", RequestStep = "request";
+    private const string CompanyLabel = "COMPANY CERTIFICATE", NextCompanyLabel = "NEXT COMPANY CERTIFICATE";
 
     /// <summary>A kept CA stops signing this long before it expires, or all clients would be cut off with those that need it.</summary>
     private static readonly TimeSpan s_keptMargin = TimeSpan.FromDays(1);
@@ -32,20 +33,28 @@ public sealed record ClusterAuthority
 
     public RotationStep Step { get; }
 
+    /// <summary>The rotation stays at its first step until a company's CA has signed the new CA of the clients.</summary>
+    public bool AwaitsCompany { get; internal init; }
+
     public Bridge Bridge { get; internal init; } = Bridge.None;
 
     public IReadOnlyList<CaSet> Trusted => Next is null ? [Current] : [Current, Next];
 
     /// <summary>A client's <c>ca.pem</c>.</summary>
-    public string ClientBundle =>
-        string.Concat(Trusted.Select(static set => set.Client).Append(Bridge.Kept).Distinct().Select(static ca => ca?.CertificatePem));
+    public string ClientBundle => ClientCas + string.Concat(Trusted.Select(static set => set.Client.Company?.Root).Distinct());
 
     /// <summary>For <c>--peer-trusted-ca-file</c>.</summary>
     public string PeerBundle => string.Concat(Trusted.Select(static set => set.Peer.CertificatePem));
 
     /// <summary>For <c>--trusted-ca-file</c>: members call each other's client ports with their peer certificates.</summary>
     public string MemberBundle =>
-        ClientBundle + string.Concat(Trusted.Where(static set => set.Peer != set.Client).Select(static set => set.Peer.CertificatePem));
+        ClientCas + string.Concat(Trusted.Where(static set => set.Peer != set.Client).Select(static set => set.Peer.CertificatePem));
+
+    /// <summary>The version that a member must read to take part in a rotation from here.</summary>
+    internal int NeededVersion => AwaitsCompany || Trusted.Any(static set => set.Client.Company is not null) ? 3 : 2;
+
+    private string ClientCas =>
+        string.Concat(Trusted.Select(static set => set.Client).Append(Bridge.Kept).Select(static ca => ca?.CertificatePem).Distinct());
 
     /// <summary>The CAs of a new cluster.</summary>
     public static ClusterAuthority Create(TimeProvider clock) => new(CaSet.Create(predecessor: null, clock));
@@ -56,17 +65,21 @@ public sealed record ClusterAuthority
     {
         if (text.Split('\n', 2)[0].TrimEnd().Split(' ') is not [Magic, var version, .. var rest])
             throw new PkiException($"it does not begin with \"{Magic}\"");
-        if (version is not ("1" or "2"))
+        if (version is not ("1" or "2" or "3"))
             throw new PkiException($"its format has version {version}, and this release reads up to version {Version}");
-        int step = rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1, inSets = step == 0 ? 4 : 8;
-        string[] blocks = [.. PemBlock.ReadAll(text).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
-        if (step < 0 || (version == "1" ? blocks.Length != inSets : blocks.Length <= inSets))
+        bool awaits = rest is [RequestStep];
+        int step = awaits ? 1 : rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1, inSets = step == 0 ? 4 : 8;
+        ILookup<string, PemBlock> parts =
+            PemBlock.ReadAll(text).ToLookup(static block => block.Label is CompanyLabel or NextCompanyLabel ? block.Label : "");
+        string[] blocks = [.. parts[""].Select(static block => PemBlock.Write(block.Label, block.Bytes))];
+        string found = awaits || parts.Count > 1 ? "3" : blocks.Length > inSets ? "2" : "1";
+        if (step < 0 || blocks.Length < inSets || found != version)
             throw new PkiException("it is cut off or damaged");
         bool hasKept = blocks.Length >= inSets + 2 && blocks[^1].Contains("PRIVATE KEY", StringComparison.Ordinal);
         var bridge = new Bridge(CheckedCertificates(blocks[inSets..^(hasKept ? 2 : 0)]), hasKept ? CaAt(blocks.Length - 2) : null);
-        return new ClusterAuthority(SetAt(0), step == 0 ? null : SetAt(4), (RotationStep)step) { Bridge = bridge };
+        return new ClusterAuthority(SetAt(0), step == 0 ? null : SetAt(4), (RotationStep)step) { Bridge = bridge, AwaitsCompany = awaits };
 
-        CaSet SetAt(int first) => new(CaAt(first), CaAt(first + 2));
+        CaSet SetAt(int first) => new(CaAt(first).Under(parts[first == 0 ? CompanyLabel : NextCompanyLabel]), CaAt(first + 2));
 
         Ca CaAt(int first) => new Ca(blocks[first], blocks[first + 1]).Checked();
     }
@@ -85,7 +98,7 @@ public sealed record ClusterAuthority
         return kept is not null && now + s_keptMargin < kept.End() ? Bridge.Kept! : SignerOf(role);
     }
 
-    /// <summary>What follows a certificate of that kind in its file.</summary>
+    /// <summary>The cross-signed CAs that follow a certificate of that kind in its file.</summary>
     public string ChainOf(EtcdRole role, DateTimeOffset now)
     {
         if (role != EtcdRole.Server)
@@ -95,8 +108,25 @@ public sealed record ClusterAuthority
     }
 
     /// <summary>Everything, private keys included.</summary>
-    public string ToText() => $"{Magic} {(Bridge == Bridge.None ? 1 : Version)} {s_stepNames[(int)Step]}\n" + string.Concat(
-        Trusted.SelectMany(static set => new[] { set.Client, set.Peer }).Select(static ca => ca.CertificatePem + ca.KeyPem)) + Bridge.Text;
+    public string ToText()
+    {
+        int version = NeededVersion == 2 && Bridge == Bridge.None ? 1 : NeededVersion;
+        IEnumerable<Ca> cas = Trusted.SelectMany(static set => new[] { set.Client, set.Peer });
+        return $"{Magic} {version} {(AwaitsCompany ? RequestStep : s_stepNames[(int)Step])}\n"
+            + string.Concat(cas.Select(static ca => ca.CertificatePem + ca.KeyPem)) + Bridge.Text
+            + CompanyText(Current, CompanyLabel) + CompanyText(Next, NextCompanyLabel);
+
+        static string CompanyText(CaSet? set, string label) =>
+            string.Concat(PemBlock.ReadAll(set?.Client.Company?.Pem ?? "").Select(block => PemBlock.Write(label, block.Bytes)));
+    }
+
+    /// <summary>The company's chain for a certificate of that kind; null if there is none, or it has expired.</summary>
+    internal CompanyChain? CompanyOf(EtcdRole role, DateTimeOffset now) =>
+        role == EtcdRole.Server && SignerOf(role, now).Company is { } company && now < company.End ? company : null;
+
+    /// <summary>The hosts that a certificate of that kind must not have under the company's root.</summary>
+    internal string[] FindForbidden(EtcdRole role, IEnumerable<string> hosts, DateTimeOffset now) =>
+        CompanyOf(role, now)?.FindForbidden(SignerOf(role, now), hosts) ?? [];
 
     /// <summary>A member that is a step behind must not take a client back to the old CA: the rotation counts it as renewed.</summary>
     internal ClusterAuthority ForRenewalOf(X509Certificate2 shown) => Step == RotationStep.Trust && Next!.Client.HasIssued(shown)

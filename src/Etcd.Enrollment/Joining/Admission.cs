@@ -122,7 +122,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                     "no new member joins during a rotation for stolen keys", $"run etcdctl pki rotate, then {InviteAgain(request.Name)}");
             }
             if (!invitation.IsRejoin)
-                CheckCanSeal(request);
+                await CheckNewcomerAsync(request, urls);
             CheckNotWithdrawn(invitation);
             if (!IsRepeated(invitation, request, urls, cluster))
             {
@@ -147,8 +147,15 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
     }
 
-    private void CheckCanSeal(JoinRequest request)
+    private async Task CheckNewcomerAsync(JoinRequest request, IReadOnlyList<string> urls)
     {
+        Ca newest = (await ReadAuthorityAsync()).Trusted[^1].Client;
+        // A restored cluster at other addresses must be able to grow.
+        if (newest.Company?.FindForbidden(newest, HostsOf(urls)) is [var host, ..]
+            && newest.Company.FindForbidden(newest, HostsOf(member.Cluster.Current.Members.SelectMany(static one => one.PeerUrls))) is [])
+        {
+            throw new JoinException($"the name constraints of the company's root forbid {host}", "give --address one that they permit");
+        }
         if (options.Files.Protection.Seals && !request.CanSeal)
         {
             throw new JoinException(
@@ -156,6 +163,9 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 "upgrade etcd on that machine, and repeat the command");
         }
     }
+
+    private static IEnumerable<string> HostsOf(IEnumerable<string> urls) =>
+        urls.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.IdnHost : null).OfType<string>();
 
     private async Task CheckTokenAsync(Invitation invitation, JoinRequest request)
     {

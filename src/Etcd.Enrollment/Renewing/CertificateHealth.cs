@@ -1,4 +1,5 @@
 using Etcd.Enrollment.Clients;
+using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Managed;
 
@@ -13,7 +14,7 @@ internal static class CertificateHealth
     {
         health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper), new SharedRefresh(keeper.Check).RunAsync);
         health.Add("certificates-rotation", HealthRisk.Security, () => Rotation(keeper, list()));
-        health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper));
+        health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper).Concat(Company(keeper)));
         health.Add("certificates-clients", HealthRisk.Clients, () => Clients(overdue(), list()));
         health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()).Concat(Unlisted(keeper, list(), clients())));
     }
@@ -28,6 +29,8 @@ internal static class CertificateHealth
     {
         if (list.StolenGeneration != 0)
             yield return Run(HealthLevel.Error, "is in a rotation for stolen keys that is not complete", "pki", "rotate");
+        else if (keeper.Authority is { AwaitsCompany: true })
+            yield return new(HealthLevel.Warning, "is in a rotation that waits for the company's CA") { Fix = CompanySteps.GoOn };
         else if (keeper.Authority is { Next: not null } authority)
             yield return Run(HealthLevel.Warning, $"is at step {(int)authority.Step} of 4 of a rotation of the CAs", "pki", "rotate");
     }
@@ -43,6 +46,25 @@ internal static class CertificateHealth
             yield return new HealthProblem(HealthLevel.Warning, $"serves programs that know only an earlier CA, which expires on {last}")
             {
                 Fix = "restart the clients that have run since before the last rotation, then run: etcdctl pki retire",
+            };
+        }
+    }
+
+    private static IEnumerable<HealthProblem> Company(CertificateKeeper keeper)
+    {
+        if (keeper.CompanyExpiry is { } day)
+        {
+            yield return Run(
+                keeper.HasCompanyExpired ? HealthLevel.Error : HealthLevel.Warning,
+                $"is rejected from {day} on by clients that trust only the company's root, when its certificate from that root ends",
+                "pki", "rotate", "--ca-request", "ca.csr");
+        }
+        if (keeper.ForbiddenHosts is [_, ..] hosts)
+        {
+            yield return new HealthProblem(HealthLevel.Error, "has names that the company's root does not vouch for")
+            {
+                Cause = $"its name constraints forbid {string.Join(", ", hosts)}",
+                Fix = "give the member other names, or get a certificate that permits them: etcdctl pki rotate --ca-request ca.csr",
             };
         }
     }

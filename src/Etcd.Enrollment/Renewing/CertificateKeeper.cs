@@ -4,6 +4,7 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
@@ -56,6 +57,19 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     /// <summary>The same for the first of the earlier CAs that the server certificates are still good for.</summary>
     public string? BridgeExpiry => _authority is { } authority ? DayIfNear(authority.Bridge.End) : null;
 
+    /// <summary>When the company's chain expires; null until a third of its life, or a year, is left.</summary>
+    public string? CompanyExpiry =>
+        _authority?.SignerOf(EtcdRole.Server).Company is { } company && clock.GetUtcNow() >= company.RenewalDue
+            ? DayIfNear(company.End)
+            : null;
+
+    internal bool HasCompanyExpired => _authority?.SignerOf(EtcdRole.Server).Company?.End < clock.GetUtcNow();
+
+    internal IEnumerable<string> ServerHosts => files.Server.ChosenHosts;
+
+    /// <summary>Those of <see cref="ServerHosts"/> that the company's name constraints forbid, as of the last check.</summary>
+    internal string[] ForbiddenHosts { get; private set; } = [];
+
     /// <summary>Checks at once, and at every <see cref="Interval"/>. To be called before the member starts: a start may wait for longer
     /// than a certificate is valid, and needs one to be repaired.</summary>
     public void Start(Lifetime owner, Jobs jobs)
@@ -92,6 +106,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
                     Store(changed);
                 else
                     AuthorityFolder.FinishWrite(folder, stored, files.Files);
+                ForbiddenHosts = _authority.FindForbidden(EtcdRole.Server, ServerHosts, clock.GetUtcNow());
                 // An operator may take root's key off this machine.
                 bool hasRoot = files.OperatorFolder is not null && files.Files.Exists(files.Pairs[^1].KeyFile);
                 (hasRoot ? files : files with { OperatorFolder = null })

@@ -22,6 +22,9 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     /// <summary>The settings list its names, so one that they have lost is removed.</summary>
     public bool HasAllHosts { get; init; }
 
+    /// <summary>The member's own address and the names that the operator has added, without those that every member gets.</summary>
+    internal IEnumerable<string> ChosenHosts => Hosts.Where(static (host, i) => i == 0 || host is not ("127.0.0.1" or "localhost"));
+
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
     /// <summary>Null if the file is missing or damaged.</summary>
@@ -45,12 +48,24 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         using X509Certificate2? old = ReadCertificate();
         using PrivateKey key = Files.ReadOrCreateKey(KeyFile);
         var holder = Holder.Member(Name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);
-        string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, issuer);
+        (string[] hosts, string chain) = FitToCompany(HostsAfter(old), issuer);
+        string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, hosts, chain, issuer);
         if (reason is null)
             return null;
-        string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, HostsAfter(old));
-        Files.WritePublic(CertificateFile, pem + issuer.Authority.ChainOf(Role, issuer.Now));
+        string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
+        Files.WritePublic(CertificateFile, pem + chain);
         return reason;
+    }
+
+    /// <summary>Names that the company forbids are left out. If the member's own address is one, as after a restore elsewhere, the
+    /// company's chain is left out instead, so that clients with the cluster's CA still reach it.</summary>
+    private (string[] Hosts, string Chain) FitToCompany(string[] wanted, CertificateIssuer issuer)
+    {
+        (ClusterAuthority authority, DateTimeOffset now) = (issuer.Authority, issuer.Now);
+        string crossSigned = authority.ChainOf(Role, now);
+        return authority.CompanyOf(Role, now) is { } company && authority.FindForbidden(Role, Hosts.Take(1), now) is []
+            ? ([.. wanted.Except(authority.FindForbidden(Role, wanted, now))], crossSigned + company.Intermediates)
+            : (wanted, crossSigned);
     }
 
     private string[] HostsAfter(X509Certificate2? old)
@@ -61,7 +76,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         return [.. AlternativeNames.FromHosts(Hosts).ToHosts().Union(kept, StringComparer.OrdinalIgnoreCase)];
     }
 
-    private string? WhyRenew(X509Certificate2 old, PrivateKey key, Holder holder, CertificateIssuer issuer)
+    private string? WhyRenew(X509Certificate2 old, PrivateKey key, Holder holder, string[] hosts, string chain, CertificateIssuer issuer)
     {
         DateTimeOffset now = issuer.Now;
         string[] present = [.. AlternativeNames.Of(old).ToHosts()];
@@ -69,13 +84,11 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
             : old.End() - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
             : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
             : !issuer.Authority.SignerOf(Role, now).HasIssued(old) ? "another CA signs from now on"
-            : CrossCertificates.Split(Files.ReadText(CertificateFile)).Chain != issuer.Authority.ChainOf(Role, now)
-                ? "the cross-signed CAs have changed"
+            : CrossCertificates.Split(Files.ReadText(CertificateFile)).Chain != chain ? "the cross-signed CAs have changed"
             : !key.Matches(old.PublicKey) ? "the key has changed"
             : Holder.Of(old) != holder ? "it did not have this member's name and id"
-            : AlternativeNames.FromHosts(Hosts).ToHosts().Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent
-                ? $"it did not cover {absent}"
-            : present.Except(HostsAfter(old), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } extra ? $"it still covered {extra}"
+            : hosts.Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent ? $"it did not cover {absent}"
+            : present.Except(hosts, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } extra ? $"it still covered {extra}"
             : now >= RenewalTime.Of(old) ? "it was due"
             : null;
     }

@@ -70,6 +70,7 @@ public sealed class AuthorityExchange(
             Problem = failure ?? "",
             Now = clock.GetUtcNow().ToUnixTimeMilliseconds(),
             Version = ClusterAuthority.Version,
+            ServerHosts = { keeper.ServerHosts },
         };
         if (authority is { Step: RotationStep.Callers })
         {
@@ -109,7 +110,7 @@ public sealed class AuthorityExchange(
         AuthorityReport? report = await PostAsync(url, offer, cancellationToken);
         if (report is not null && report.MemberId != id)
             throw new PeerCallException($"{url} leads to member {report.MemberId:x}");
-        if (report?.Position is null || report.Version < ClusterAuthority.Version || !offer.Position.IsAfter(report.Position))
+        if (report?.Position is null || report.Version < own.NeededVersion || !offer.Position.IsAfter(report.Position))
             return report;
         found(report.Position);
         offer.Authority = own.ToText();

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Etcd.Enrollment.Authority;
 using Etcd.Protocol.Certificates;
 using Google.Protobuf;
@@ -11,7 +13,8 @@ internal static class Positions
     {
         Generation = authority.Current.Generation,
         Step = (int)authority.Step,
-        Pin = ByteString.CopyFrom(authority.Trusted[^1].Client.Pin),
+        Pin = ByteString.CopyFrom(PinOf(authority.Trusted[^1].Client)),
+        AwaitsCompany = authority.AwaitsCompany,
         EarlierCas = authority.Bridge.Count,
     };
 
@@ -21,5 +24,9 @@ internal static class Positions
         one.Generation != other.Generation ? one.Generation > other.Generation
         : one.Step != other.Step ? one.Step > other.Step
         : one.EarlierCas != other.EarlierCas ? one.EarlierCas < other.EarlierCas
+        : one.AwaitsCompany != other.AwaitsCompany ? other.AwaitsCompany
         : one.Pin.Span.SequenceCompareTo(other.Pin.Span) > 0;
+
+    /// <summary>Two members may each get another certificate for the same request.</summary>
+    private static byte[] PinOf(Ca ca) => ca.Company is null ? ca.Pin : SHA256.HashData(Encoding.ASCII.GetBytes(ca.CertificatePem));
 }

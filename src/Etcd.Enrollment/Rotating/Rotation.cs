@@ -41,10 +41,14 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);
         ClusterAuthority own = keeper.Authority!;
+        answers = RequireVersion(answers, request.CaRequest ? ClusterAuthority.Version : own.NeededVersion);
         if (request is { Stolen: true, Generation: <= 0 })
             await DeclareStolenAsync(own, caller, cancellationToken);
         long stolen = list.Current.StolenGeneration;
-        long goal = request.Generation > 0 ? request.Generation
+        var company = new CompanySteps(request, own, clock);
+        long? companyGoal = company.FindGoal();
+        long goal = companyGoal is not null ? companyGoal.Value
+            : request.Generation > 0 ? request.Generation
             : request.Retire || stolen != 0 ? own.Trusted[^1].Generation
             : GoalOf(before, own, answers);
         var response = new RotateResponse
@@ -54,6 +58,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
             Retire = request.Retire,
             ServesEarlierCas = own.Bridge.Count > 0,
             KeepsEarlierKey = own.Bridge.Kept is not null,
+            ForCompany = companyGoal is not null,
+            Notes = { company.Notes() },
         };
         bool isSettled = IsSettled(request, own, members, answers, response);
         CallerVisit[] visits = [.. answers.Where(static answer => answer.Problem is null).SelectMany(static one => one.Report!.Visits)];
@@ -81,7 +87,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         else if (move == RotationMove.WaitForCallers)
             await AskToReconnectAsync(answers, OldCallers.Renewed(visits), cancellationToken);
         else if (move != RotationMove.WaitForMembers && !response.CallerMustRenew)
-            await MoveAsync(own, move, members, cancellationToken);
+            await MoveAsync(own, company.After(move, HostsOf(answers), response), members, cancellationToken);
         return response;
     }
 
@@ -150,6 +156,11 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         return isEnding && own.Next is null ? current : current + 1;
     }
 
+    private static Answer[] RequireVersion(Answer[] answers, int version) =>
+        [.. answers.Select(one => one.Report?.Version < version ? one with { Problem = "it runs an earlier release; upgrade it" } : one)];
+
+    private static IEnumerable<string> HostsOf(Answer[] answers) => answers.SelectMany(static one => one.Report?.ServerHosts ?? []);
+
     private static void CheckQuorum(Answer[] sound, IReadOnlyList<StoredMember> members)
     {
         if (sound.Count(static answer => !answer.Member.IsLearner) * 2 <= members.Count(static one => !one.IsLearner))
@@ -162,9 +173,11 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         [.. list.Current.KeysOf(Holder.Client(client.Client, client.Generation)).Where(static key => key != IssuedList.NoKey)];
 
     private async Task MoveAsync(
-        ClusterAuthority from, RotationMove move, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)
+        ClusterAuthority from, ClusterAuthority to, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)
     {
-        (ClusterAuthority? stored, string? failure) = await keeper.ChangeAsync(now => now == from ? now.After(move, clock) : null);
+        if (to == from)
+            return;
+        (ClusterAuthority? stored, string? failure) = await keeper.ChangeAsync(now => now == from ? to : null);
         if (stored == from && failure is not null)
             throw new PkiException($"member {NameOf(member.Cluster.Current.Find(member.MemberId)!)} cannot store the CAs: {failure}");
         // The next round would pass it on, too, but the caller may have gone by then.
@@ -196,8 +209,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
                     $"member {NameOf(other)} runs Go's etcd, or runs without --ca-dir, so it cannot take new CAs",
                     $"run this server with --ca-dir there, or remove it: etcdctl member remove {other.Id:x}");
             TimeSpan skew = TimeSpan.FromMilliseconds(Math.Abs(clock.GetUtcNow().ToUnixTimeMilliseconds() - report.Now));
-            string? problem = report.Version < ClusterAuthority.Version ? "it runs an earlier release; upgrade it"
-                : report.Problem.Length > 0 ? report.Problem
+            string? problem = report.Problem.Length > 0 ? report.Problem
                 : skew > s_mostSkew ? $"its clock and that of member {member.MemberId:x} differ by more than {s_mostSkew.TotalMinutes:0} "
                     + "minutes; on both, run: timedatectl set-ntp true"
                 : null;

@@ -28,6 +28,7 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
     [
         .. _keeper.Failure is { } failure ? [$"cannot renew certificates: {failure}"] : Array.Empty<string>(),
         .. _keeper.CaExpiry is { } day ? [$"the cluster's CAs expire on {day}: run etcdctl pki rotate"] : Array.Empty<string>(),
+        .. _keeper.CompanyExpiry is { } end ? [$"the certificate from the company's root ends on {end}"] : Array.Empty<string>(),
         .. OverdueClients.Count > 0 ? ["a client has not renewed its certificate in time: etcdctl doctor names it"] : Array.Empty<string>(),
     ];
 
@@ -40,7 +41,8 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
         registry.AddSampledCounter(
             "etcd_pki_renewals_total", "Certificates that this member has issued to itself.", () => _keeper.Renewals);
         registry.AddSampledGauge(
-            "etcd_pki_ca_expiring", "1 from a year before the cluster's CAs expire, otherwise 0.", () => _keeper.CaExpiry is null ? 0 : 1);
+            "etcd_pki_ca_expiring", "1 when the cluster's CAs, or their certificate from a company's root, end soon, otherwise 0.",
+            () => (_keeper.CaExpiry ?? _keeper.CompanyExpiry) is null ? 0 : 1);
         registry.AddSampledGauge(
             "etcd_pki_rotation_step", "The step, 1 to 3, of a rotation of the CAs that is under way, otherwise 0.",
             () => (int)(_keeper.Authority?.Step ?? RotationStep.None));

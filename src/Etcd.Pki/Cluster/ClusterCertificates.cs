@@ -52,5 +52,22 @@ internal static class ClusterCertificates
         return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 
+    /// <summary>A root with the exact name and key id of an intermediate CA, so that what the key signs verifies under both.</summary>
+    public static string SelfSignAs(X509Certificate2 intermediate, PrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    {
+        var template = new CertificateTemplate
+        {
+            PublicKey = intermediate.PublicKey,
+            Serial = SerialNumbers.Random(),
+            EncodedSubject = intermediate.SubjectName,
+            KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
+            IsCa = true,
+            NotBefore = notBefore,
+            NotAfter = notAfter,
+        };
+        template.ExtraExtensions.AddRange(intermediate.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
+        return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+    }
+
     internal sealed record Leaf(PublicKey Key, EtcdRole Role, SubjectName Subject, AlternativeNames Names);
 }

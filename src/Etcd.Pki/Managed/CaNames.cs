@@ -14,8 +14,8 @@ internal static class CaNames
     private const int LineageBytes = 8;
 
     /// <summary>Null for a CA that a managed cluster has not made.</summary>
-    public static long? GenerationOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).OrganizationalUnit is [var unit]
-        && unit.StartsWith(GenerationUnit, StringComparison.Ordinal)
+    public static long? GenerationOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).OrganizationalUnit
+        .FirstOrDefault(static each => each.StartsWith(GenerationUnit, StringComparison.Ordinal)) is { } unit
         && long.TryParse(unit.AsSpan(GenerationUnit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
         ? number
         : null;

@@ -61,8 +61,8 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
     private string OtherCas(string trusted)
     {
         string lineage = CaNames.LineageOf(CertificateReader.ReadAll(trusted)[0]);
-        return string.Concat(
-            CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage).Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)));
+        return string.Concat(CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage)
+            .Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)).Where(pem => !trusted.Contains(pem, StringComparison.Ordinal)));
     }
 
     private static X509Certificate2[] CasIn(string file) => File.Exists(file) ? CertificateReader.FindAll(InputFile.ReadText(file)) : [];

@@ -10,6 +10,7 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;
+using Etcd.TestKit.Keys;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Hosting.Tests.Certificates;
@@ -100,6 +101,35 @@ public sealed class BridgeTests : IDisposable
         Assert.Equal((1, keeps, RotationStep.Callers), (authority.Bridge.Count, authority.Bridge.Kept is not null, authority.Step));
         Assert.Equal(text, authority.ToText());
         Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..text.IndexOf(authority.Bridge.Text, StringComparison.Ordinal)]));
+    }
+
+    [Fact]
+    public void Format_Version3_IsReadAndWrittenAsItWas()
+    {
+        string text = File.ReadAllText(Path.Combine(Golden.Root, "rotation-v3.pem"));
+        var authority = ClusterAuthority.Parse(text);
+        Assert.Equal((true, "CN=Root"), (authority.AwaitsCompany, authority.Current.Client.Company?.Certificates[^1].Subject));
+        Assert.Equal(text, authority.ToText());
+        Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..^100]));
+    }
+
+    [Fact]
+    public void CompanysCertificate_IsAnnouncedAThirdBeforeItsEnd_AndThenCutsOffOnlyThoseWhoNeedIt()
+    {
+        (DateTimeOffset start, CaSet cas) = (_clock.GetUtcNow(), ClusterAuthority.Create(_clock).Current);
+        var company = new TestCompany(start);
+        string signed = company.Sign(CompanyRequest.Create(cas.Client), start, start.AddHours(30));
+        ClusterAuthority authority = Start(new(cas with { Client = CompanyRequest.Complete(cas.Client, signed, [], start) }));
+
+        for (int minutes = 5; minutes < 32 * 60; minutes += 10)
+        {
+            _clock.SetUtcNow(start.AddMinutes(minutes));
+            Assert.Equal((true, minutes < 30 * 60), (Accepts(authority.ClientBundle), Accepts(company.RootPem)));
+            _keeper.Check();
+            Assert.Equal(minutes > 20 * 60, _keeper.CompanyExpiry is not null);
+        }
+
+        Assert.InRange(_keeper.Renewals, 4, 10);
     }
 
     [Fact]

@@ -1,0 +1,60 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
+using Etcd.Pki.Names;
+using Etcd.Pki.Pem;
+
+namespace Etcd.Enrollment.Authority;
+
+/// <summary>The certificates that lead from the key of the clients' CA to a company's root (docs/adr/0092-under-a-companys-root.md).
+/// </summary>
+/// <remarks>Members send it to clients, and never trust it themselves.</remarks>
+/// <param name="Pem">The company's certificate for that key comes first, and the root last.</param>
+public sealed record CompanyChain(string Pem)
+{
+    private const string NameConstraints = "2.5.29.30";
+
+    /// <summary>What a server sends after its own certificate.</summary>
+    public string Intermediates => string.Concat(Blocks[..^1]);
+
+    public string Root => Blocks[^1];
+
+    /// <summary>When the first of its certificates expires.</summary>
+    public DateTimeOffset End => Certificates.Min(static link => link.End());
+
+    /// <summary>When a third of its life is left.</summary>
+    internal DateTimeOffset RenewalDue => End - ((End - Certificates[0].Start()) / 3);
+
+    internal IReadOnlyList<X509Certificate2> Certificates => CertificateReader.ReadAll(Pem);
+
+    private string[] Blocks => [.. PemBlock.ReadAll(Pem).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
+
+    /// <summary>The hosts that its name constraints forbid. A client rejects a certificate that has even one of them.</summary>
+    internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts)
+    {
+        IReadOnlyList<X509Certificate2> chain = Certificates;
+        return chain.All(static link => link.Extensions[NameConstraints] is null)
+            ? []
+            : [.. hosts.Where(host => TryServer(ca, chain[0], chain, [host], End).Refusal is not null)];
+    }
+
+    /// <summary>Issues a server certificate, and verifies it like a client that trusts only the roots among the given ones.</summary>
+    /// <param name="signed">The company's certificate for the CA's key.</param>
+    internal static ChainVerdict TryServer(
+        Ca ca, X509Certificate2 signed, IReadOnlyList<X509Certificate2> given, string[] hosts, DateTimeOffset now)
+    {
+        using PrivateKey key = PrivateKeyReader.Read(ca.KeyPem);
+        var name = new SubjectName { CommonName = "trial" };
+        var leaf = new ClusterCertificates.Leaf(signed.PublicKey, EtcdRole.Server, name, AlternativeNames.FromHosts(hosts));
+        return ChainVerifier.Verify(
+            PemBlock.ReadAll(ClusterCertificates.Sign(leaf, signed, key, now.AddMinutes(-1), now.AddMinutes(1)))[0].Bytes,
+            new CertificatePool(given.Where(static link => !IsRoot(link))), new CertificatePool(given.Where(IsRoot)),
+            ChainVerifier.ServerUsage, host: null, now.UtcDateTime);
+    }
+
+    internal static bool IsRoot(X509Certificate2 certificate) => certificate.Subject == certificate.Issuer;
+}

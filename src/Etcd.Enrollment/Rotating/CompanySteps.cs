@@ -1,0 +1,76 @@
+using Etcd.Enrollment.Authority;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Rotating;
+using Etcd.Protocol.Certificates;
+
+namespace Etcd.Enrollment.Rotating;
+
+/// <summary>What a company's root adds to one round of a rotation: after the first step, the new CA waits for its signature.</summary>
+/// <remarks>Methods throw <see cref="PkiException"/> if the request does not fit the state of the CAs.</remarks>
+internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, TimeProvider clock)
+{
+    public const string GoOn = "run etcdctl pki rotate --ca-certificate SIGNED.pem,ROOT.pem; --ca-request FILE writes the request again, "
+        + "and --self-signed goes on without it";
+
+    /// <returns>The generation that the request leads to; null if it has neither a wish for a signing request nor a certificate.</returns>
+    public long? FindGoal()
+    {
+        if (!request.CaRequest && request.CaCertificate.Length == 0)
+            return null;
+        if (own.AwaitsCompany || (request.CaRequest && own.Next is null))
+            return own.Current.Generation + 1;
+        if (request.CaRequest)
+            throw new PkiException("another rotation is under way", "complete it first: etcdctl pki rotate");
+        CaSet newest = own.Trusted[^1];
+        return newest.Client.Company is { Pem: var taken } && request.CaCertificate.Contains(
+            CrossCertificates.Split(taken).Leaf, StringComparison.Ordinal)
+            ? newest.Generation
+            : throw new PkiException("no signing request is open", "begin a rotation with one: etcdctl pki rotate --ca-request FILE");
+    }
+
+    /// <summary>The CAs after a move. If they stay as they are, the response gets the signing request.</summary>
+    /// <param name="hosts">Of all members' server certificates.</param>
+    public ClusterAuthority After(RotationMove move, IEnumerable<string> hosts, RotateResponse response)
+    {
+        // Stolen keys cannot wait for a signature.
+        bool goesWithout = request.SelfSigned || response.Stolen;
+        if (move == RotationMove.TrustNewCas && !goesWithout)
+        {
+            return request.CaRequest || own.Current.Client.Company is null
+                ? own.After(move, clock) with { AwaitsCompany = request.CaRequest }
+                : throw new PkiException(
+                    "the CA is under a company's root, and a new one needs its signature",
+                    "run etcdctl pki rotate --ca-request FILE; or --self-signed, which cuts off the clients that trust only that root");
+        }
+        if (move != RotationMove.MoveCallers || !own.AwaitsCompany)
+            return own.After(move, clock);
+        if (goesWithout)
+            return own with { AwaitsCompany = false };
+        if (request.CaCertificate.Length > 0)
+        {
+            Ca signed = CompanyRequest.Complete(own.Next!.Client, request.CaCertificate, hosts, clock.GetUtcNow());
+            return new ClusterAuthority(own.Current, own.Next with { Client = signed }, own.Step) { Bridge = own.Bridge };
+        }
+        response.CaRequest = request.CaRequest
+            ? CompanyRequest.Create(own.Next!.Client)
+            : throw new PkiException("the rotation waits for the company's CA", GoOn);
+        return own;
+    }
+
+    public IEnumerable<string> Notes()
+    {
+        if (own is not { Next.Client: var next, AwaitsCompany: false })
+            yield break;
+        if (own.Current.Client.Company is { } old)
+        {
+            yield return $"the company's certificate for the old CA, serial {old.Certificates[0].SerialNumber}, is valid until "
+                + $"{old.End:yyyy-MM-dd}; have it revoked when the rotation is complete";
+            if (old.Root != next.Company?.Root)
+                yield return $"from step 3 on, clients that trust only \"{old.Certificates[^1].Subject}\" reject the members";
+        }
+        if (next.Company?.FindForbidden(next, ["127.0.0.1", "localhost"]) is [_, ..] local)
+            yield return $"the server certificates lose {string.Join(" and ", local)}, which the company's name constraints forbid";
+        if (next.Company is not null && own.Bridge.Count > 0)
+            yield return "some clients, such as those on OpenSSL, can use the company's root alone only after etcdctl pki retire";
+    }
+}

@@ -54,7 +54,7 @@ ansible_ssh_transfer_method=piped
 ansible_become=false
 ansible_python_interpreter=/usr/bin/python3
 etcd_files=["$PWD/encryption.key"]
-etcd_init_flags=["--encryption-key", "file:/etc/etcd/encryption.key"]
+etcd_init_flags=["--encryption-key", "file:/etc/etcd/encryption.key", "--seal-keys"]
 etcd_settings={"ETCD_AUDIT_LOG_MODE": "blocking-strict"}
 END
   openssl rand -hex 32 >encryption.key

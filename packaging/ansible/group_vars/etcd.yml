@@ -4,7 +4,10 @@
 ansible_pipelining: true
 
 etcd_package_copy: /var/cache/etcd-package{{ etcd_package | splitext | last }}
-etcd_member_flags: "{{ ['-w', 'json', '--name', inventory_hostname, '--address', etcd_address] + etcd_flags | default([]) }}"
+etcd_key_in_memory: /run/etcd-encryption.key
+etcd_tpm_flags: "{{ ['--seal-keys', '--tpm', '--encryption-key', 'file:' + etcd_key_in_memory] if etcd_tpm_key is defined else [] }}"
+etcd_member_flags: >-
+  {{ ['-w', 'json', '--name', inventory_hostname, '--address', etcd_address] + etcd_tpm_flags + etcd_flags | default([]) }}
 etcd_ctl: sh -c '. /etc/etcd/etcdctl.env && exec etcdctl -w json "$@"' etcdctl
 etcd_retries: "{{ etcd_attempts | default(30) }}"
 etcd_may_found: "{{ etcd_new_cluster | default(false) | bool or etcd_restore_from is defined }}"

@@ -13,6 +13,16 @@
   loop: "{{ etcd_files | default([]) }}"
   diff: false
 
+# Without pipelining, Ansible would write the task and its input to the machine's disk.
+- name: Put the encryption key into memory
+  ansible.builtin.command:
+    cmd: install -m 600 /dev/stdin {{ etcd_key_in_memory }}
+    stdin: "{{ lookup('ansible.builtin.file', etcd_tpm_key) }}"
+  vars:
+    ansible_pipelining: true
+  when: etcd_tpm_key is defined
+  no_log: true
+
 - name: Write the credentials and further settings
   ansible.builtin.lineinfile:
     path: /etc/etcd/etcd.conf

@@ -1,3 +1,9 @@
+- name: Delete the encryption key from memory
+  ansible.builtin.file:
+    path: "{{ etcd_key_in_memory }}"
+    state: absent
+  when: etcd_tpm_key is defined
+
 # A member that has run before goes on without its archive, and ok-to-stop checks whether it could start again.
 - name: Stop if a new member cannot start
   when: etcd_stage.stdout != 'running' and (etcd_setup.rc != 0 or not (etcd_setup.stdout | from_json).ready)

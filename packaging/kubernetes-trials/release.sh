@@ -4,7 +4,7 @@
 chart=$(ls "${packages:?}"/etcd-*.tgz) archive=s3://backups/etcd encryption_key=$(openssl rand -hex 32)
 # The StatefulSet that as_root and has_voters look at.
 members=etcd
-protection=(--set "archive.url=$archive,archive.secret=bucket,encryption.secret=key,audit.enabled=true")
+protection=(--set "archive.url=$archive,archive.secret=bucket,encryption.secret=key,audit.enabled=true" --set encryption.sealKeys=true)
 
 fail() { say "FAILED: $*"; exit 1; }
 as_root() { kubectl exec "$members-0" -- etcdctl "$@"; }

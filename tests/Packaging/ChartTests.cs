@@ -25,6 +25,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("flags.wal-dir=,extraEnv[0].name=ETCD_DATA_DIR,extraEnv[0].value=/data")]
     [InlineData("flags.enable-v2=true,flags.wal-dir=/var/lib/etcd/wal,flags.other-names=a.example,flags.strict-reconfig-check=false")]
     [InlineData(Everything)]
+    [InlineData(Everything + ",encryption.sealKeys=true")]
     [InlineData(Everything + ",tls.mode=secrets")]
     [InlineData(Everything + ",tls.mode=certManager,tls.issuerRef.name=ca")]
     public void Values_PassTheLinter_AndGiveFlagsThatTheServerTakes(string values)
@@ -65,6 +66,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("flags.listen-metrics-urls=http://127.0.0.1:2381", "the probes need")]
     [InlineData("flags.data-dir=/tmp/data", "without their data")]
     [InlineData("flags.cert-file=", "set tls.mode")]
+    [InlineData(Everything + ",encryption.sealKeys=true,tls.mode=secrets", "needs tls.mode=managed")]
     [InlineData(Everything + ",flags.archive-url=", "would undo archive.url")]
     [InlineData("extraEnv[0].name=ETCD_CONFIG_FILE,extraEnv[0].value=/a", "remove ETCD_CONFIG_FILE from extraEnv")]
     [InlineData("fullnameOverride=Store", "cannot name a StatefulSet")]

@@ -86,10 +86,11 @@ public sealed class ServiceTests
     public void Init_WithATpm_LeavesNothingForAThief_AndDoctorFindsWhatIsAdded() => Run($$"""
         openssl rand -hex 16 >/etc/machine-id; openssl rand -hex 32 >key; mkdir tpm; rm -rf /root/.aws /root/.config
         # As the kernel's resource manager does, this closes the sessions that the last program has left open.
-        echo 'export TPM2TOOLS_TCTI=swtpm:host=127.0.0.1; tpm2 flushcontext -l; tpm2 flushcontext -t; exec tpm2 send' >device
-        export SYSTEMD_TPM2_DEVICE='cmd:sh /run/device' SYSTEMD_CREDENTIAL_SECRET=/etc/host.secret
+        printf '#!/bin/sh\ntpm2 flushcontext -l -T $SYSTEMD_TPM2_DEVICE; exec /bin/systemd-creds "$@"' >wrapper
+        install wrapper /usr/sbin/systemd-creds
+        export SYSTEMD_TPM2_DEVICE=swtpm:host=127.0.0.1 SYSTEMD_CREDENTIAL_SECRET=/etc/host.secret
         bound() { /given/etcd init --name a --address 127.0.0.1 --seal-keys --tpm --encryption-key file:key "$@"; }
-        (unset SYSTEMD_TPM2_DEVICE; fails bound); says 'cannot bind the key'; test ! -e /etc/etcd/ssl
+        fails bound; says 'cannot bind the key'; test ! -e /etc/etcd/ssl
         {{RealTool.Require("swtpm", "swtpm")}} socket --tpm2 --tpmstate dir=/run/tpm --flags not-need-init,startup-clear --daemon \
           --server type=tcp,port=2321,bindaddr=127.0.0.1 --ctrl type=tcp,port=2322,bindaddr=127.0.0.1
         bound; fails grep -re 'PRIVATE KEY' -e $(cat key) /etc/etcd

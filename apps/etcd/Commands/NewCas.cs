@@ -1,7 +1,5 @@
 using Etcd.Cli;
 using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Joining;
-using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Server.Boot;

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Cryptography;
-using Etcd.Cryptography.EncryptedKeys;
 
 namespace Etcd.Client.Connections;
 

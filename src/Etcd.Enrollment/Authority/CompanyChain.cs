@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;

@@ -55,7 +55,7 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
 
     private bool IsDamaged(string keyFile)
     {
-        _files.ReadBytes(keyFile); // A failure of the disk is no damage.
+        _files.ReadBytes(keyFile); // A failure of the disk does not count as damage.
         try
         {
             PrivateKeyReader.Read(_files.ReadSecretText(keyFile)).Dispose();

@@ -19,7 +19,7 @@ internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options
 
     public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
     {
-        await pki.OpenKeysAsync(run, files, options);
+        await pki.OpenKeysAsync(run);
         var start = new ManagedStart(files, options, pki, calls, new RejoinCheck(run.Ports, files, options), pki.Clock, _log);
         return pki.StartRenewing(run, files, await start.PrepareAsync(rejoin?.Cause, run.Stopping));
     }

@@ -29,8 +29,7 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
 
     /// <summary>The first step of each start.</summary>
     /// <inheritdoc cref="SealedStart.RunAsync" path="/exception"/>
-    public Task OpenKeysAsync(MemberRun run, IFileSystem files, MemberOptions options) =>
-        new SealedStart(this).RunAsync(hasData: files.FileExists(options.DatabasePath), run.Stopping);
+    public Task OpenKeysAsync(MemberRun run) => new SealedStart(this).RunAsync(run.Stopping);
 
     /// <summary>Brings the certificates up to date before anything reads them, and keeps them so during the run.</summary>
     /// <returns>The settings, with an archive that also keeps the CAs.</returns>

@@ -49,7 +49,7 @@ internal sealed class PodDeployment(
         if (PodNamespace.Check(Namespace, options.PeerUrls[0], set) is { } copied)
             await StayOutAsync(copied, run.Stopping);
         if (Pki is not null)
-            await Pki.OpenKeysAsync(run, files, options);
+            await Pki.OpenKeysAsync(run);
         PodCertificates? certificates = Pki is null ? null : new(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock);
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
         {

@@ -6,7 +6,7 @@ namespace House;
 /// (docs/internals/health.md#advice-is-followed).</summary>
 public sealed partial class AdvisedFlagTests
 {
-    /// <summary>The flags of each test in tests/Setup/FollowedAdvice, by the first word of its name.</summary>
+    /// <summary>The flags of each test in tests/Setup that follows advice, by the first word of its name.</summary>
     private static readonly Dictionary<string, string> s_followed = new(StringComparer.Ordinal)
     {
         ["AccessAndEncryption"] = "enable-v2 auth-legacy-clients encryption-key encryption-recovery-key",
@@ -18,6 +18,7 @@ public sealed partial class AdvisedFlagTests
         ["Quota"] = "quota-backend-bytes",
         ["ReplacedMember"] = "other-names",
         ["RequestLimits"] = "max-request-bytes max-txn-ops",
+        ["Unsealing"] = "seal-keys",
         ["Values"] = "archive-retention archive-proof-interval audit-log-maxsize memory-limit leader-priority auto-compaction-retention",
         ["VoterThatNeverCame"] = "force-new-cluster",
         ["WeakSettings"] = "archive-url auto-tls cipher-suites client-cert-auth listen-client-urls peer-cert-allowed-cn tls-max-version "
@@ -54,7 +55,7 @@ public sealed partial class AdvisedFlagTests
     [Fact]
     public void Test_InTheTable_Exists()
     {
-        string tests = string.Concat(Repository.Sources("tests/Setup/FollowedAdvice").Select(File.ReadAllText));
+        string tests = string.Concat(Repository.Sources("tests/Setup").Select(File.ReadAllText));
         Assert.All(s_followed.Keys, name => Assert.Contains($"Task {name}_", tests, StringComparison.Ordinal));
     }
 

@@ -132,7 +132,6 @@ internal sealed class MemberFolder
             : CertificateIssuer.DefaultLifetime;
         ManagedFiles files = OpenFiles();
         AuthorityFolder.Write(Layout.AuthorityFolder, authority, files);
-        DeletePairs();
         var certificates = MemberCertificates.InLayout(Layout, Here, _member.ServerHosts, _member.PeerHosts);
         certificates = certificates with
         {
@@ -140,6 +139,8 @@ internal sealed class MemberFolder
             Peer = certificates.Peer with { Name = _member.Name },
             Files = files,
         };
+        DeletePairs();
+        File.Delete(certificates.NextPeerKeyFile);
         certificates.Ensure(new CertificateIssuer(authority, lifetime, TimeProvider.System), memberId);
         if (authority.FindForbidden(EtcdRole.Server, ChosenHosts, TimeProvider.System.GetUtcNow()) is [_, ..] forbidden)
             _terminal.Error.WriteLine($"warning: the company's root does not vouch for {string.Join(", ", forbidden)}; see etcdctl doctor");

@@ -51,9 +51,6 @@ internal class PeerHandshakes(Findings findings)
             X509Certificate2 shown = PeerCertificateOf(from);
             ClusterView cluster = life.Member.Cluster.Current;
             refusal = life.Managed.Gate.WhyNoPeer(shown);
-            // A member with a new key lists it through the streams that the others dial.
-            if (refusal is not null && !IsStrict && caller.Protection.Seal is not null && cluster.Find(Holder.Of(shown).MemberId) is { })
-                return true;
             isExcused = refusal is not null && cluster.Find(Holder.Of(shown).MemberId) is null;
             if (refusal is null && cluster.IsRemoved(Holder.Of(shown).MemberId))
                 findings.Add("managed: removed member accepted", $"{to.Name} accepts {from.Name} at its peer port");

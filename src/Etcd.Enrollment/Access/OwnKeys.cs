@@ -1,5 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Access;
@@ -8,9 +10,12 @@ namespace Etcd.Enrollment.Access;
 /// <param name="Root">Null if its machine has no certificate of root with its id.</param>
 internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, string? Root)
 {
+    /// <summary>Of <see cref="MemberCertificates.NextPeerKeyFile"/>; null if there is none.</summary>
+    private string? NextPeer { get; init; }
+
     public IEnumerable<ListEntry> Entries =>
     [
-        new(IssuedList.OwnerOf(Holder.Member("", MemberId)), $"{Peer}+{Server}"),
+        new(IssuedList.OwnerOf(Holder.Member("", MemberId)), $"{Peer}+{Server}{(NextPeer is null ? "" : "+")}{NextPeer}"),
         .. Root is null ? [] : new[] { new ListEntry(IssuedList.OwnerOf(Holder.Operator(MemberId)), Root) },
     ];
 
@@ -21,9 +26,25 @@ internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, strin
         using X509Certificate2? root = files.OperatorFolder is null ? null : files.Pairs[^1].ReadCertificate();
         return memberId == 0 || peer is null || server is null ? null : new OwnKeys(
             memberId, IssuedList.NameOf(peer.PublicKey), IssuedList.NameOf(server.PublicKey),
-            root is not null && Holder.Of(root) == Holder.Operator(memberId) ? IssuedList.NameOf(root.PublicKey) : null);
+            root is not null && Holder.Of(root) == Holder.Operator(memberId) ? IssuedList.NameOf(root.PublicKey) : null)
+        {
+            NextPeer = files.Files.Protection.Seals ? ReadNextPeer(files) : null,
+        };
     }
 
     public bool Has(Credential shown) =>
         shown.Holder.MemberId == MemberId && (shown.Key == Peer || shown.Key == Server || shown.Key == Root);
+
+    private static string? ReadNextPeer(MemberCertificates files)
+    {
+        try
+        {
+            using PrivateKey? key = files.Files.Exists(files.NextPeerKeyFile) ? files.Files.ReadOrCreateKey(files.NextPeerKeyFile) : null;
+            return key is null ? null : IssuedList.NameOf(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _));
+        }
+        catch (PkiException)
+        {
+            return null; // The status of the encryption reports the file.
+        }
+    }
 }

@@ -31,7 +31,8 @@ internal sealed class MemberKeyFiles(MemberPki pki)
     public string[] Paths =>
     [
         .. AuthorityFolder.SecretFiles(pki.CaDirectory).Concat([pki.Certificates.Server.KeyFile, pki.Certificates.Peer.KeyFile])
-            .Concat([pki.Certificates.RootPath?.SealedKey, .. pki.OtherKeyFiles, Exposed.ListFile]).OfType<string>().Where(_files.Exists),
+            .Concat([pki.Certificates.RootPath?.SealedKey, pki.Certificates.NextPeerKeyFile, .. pki.OtherKeyFiles, Exposed.ListFile])
+            .OfType<string>().Where(_files.Exists),
     ];
 
     /// <summary>Opens the data keys of the sealed files. A file that is damaged or unreadable is left to its reader.</summary>
@@ -108,6 +109,8 @@ internal sealed class MemberKeyFiles(MemberPki pki)
             {
                 if (isPlain)
                     Exposed.Add(path);
+                if (isPlain && path == pki.Certificates.Peer.KeyFile)
+                    _files.CreateKey(pki.Certificates.NextPeerKeyFile);
                 _files.WriteSecret(path, _files.ReadSecret(path));
             }
             if (isPlain)

@@ -19,10 +19,9 @@ internal sealed class SealedStart(MemberPki pki)
     private readonly ManagedFiles _files = pki.Certificates.Files;
     private readonly Logger _log = pki.Log.For("pki");
 
-    /// <param name="hasData">A member without data needs its listed peer key to rejoin.</param>
     /// <exception cref="BootException">The settings do not open the sealed files; nothing was changed.</exception>
     /// <exception cref="PkiException">A file cannot be unsealed.</exception>
-    public async Task RunAsync(bool hasData, CancellationToken stopping)
+    public async Task RunAsync(CancellationToken stopping)
     {
         string[] sealedFiles = await UnlockAsync(stopping);
         if (!_files.Protection.Seals)
@@ -37,8 +36,7 @@ internal sealed class SealedStart(MemberPki pki)
             // An interrupted write may have left a plain key.
             foreach (string folder in _keys.Paths.Select(static path => Path.GetDirectoryName(Path.GetFullPath(path))!).Distinct())
                 _files.Clean(folder, []);
-            if (hasData)
-                ReplaceExposedKeys();
+            ReplaceExposedKeys();
         }
         catch (PkiException failure)
         {
@@ -72,11 +70,10 @@ internal sealed class SealedStart(MemberPki pki)
 
     private void Unseal(string[] sealedFiles)
     {
-        string list = _keys.Exposed.ListFile;
-        foreach (string path in sealedFiles.Except([list]))
+        string[] onlySealed = [_keys.Exposed.ListFile, pki.Certificates.NextPeerKeyFile];
+        foreach (string path in sealedFiles.Except(onlySealed))
             _files.WriteSecret(path, _files.ReadSecret(path));
-        if (_files.Exists(list))
-            _files.Delete(list);
+        Array.ForEach([.. onlySealed.Where(_files.Exists)], _files.Delete);
         pki.RootLink?.Remove();
         if (pki.Certificates.RootPath is { } root && _files.Exists(root.SealedKey))
             _files.Rename(root.SealedKey, root.Key);
@@ -96,7 +93,13 @@ internal sealed class SealedStart(MemberPki pki)
         using X509Certificate2 ca = AuthorityFolder.Read(pki.CaDirectory, _files).Trusted[^1].Client.ReadCertificate();
         if (!ca.IsValidAt(pki.Clock.GetUtcNow()))
             return;
-        Array.ForEach(exposed, _files.CreateKey);
+        foreach (string path in exposed)
+        {
+            if (path == pki.Certificates.Peer.KeyFile && _files.Exists(pki.Certificates.NextPeerKeyFile))
+                _files.Rename(pki.Certificates.NextPeerKeyFile, path);
+            else
+                _files.CreateKey(path);
+        }
         _log.Warn("replaced keys that were once stored in plain text; their copies stop working", ("files", exposed));
     }
 }

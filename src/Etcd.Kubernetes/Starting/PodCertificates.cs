@@ -35,8 +35,8 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
     /// <summary>The keys of an earlier member on this volume are not certified again.</summary>
     public void UseAsNewMember(ClusterAuthority authority, ulong memberId)
     {
-        foreach (ManagedPair pair in files.Pairs.Where(pair => disk.FileExists(pair.KeyFile)))
-            disk.DeleteFile(pair.KeyFile);
+        foreach (string path in files.Pairs.Select(static pair => pair.KeyFile).Append(files.NextPeerKeyFile).Where(disk.FileExists))
+            disk.DeleteFile(path);
         Write(authority, memberId);
     }
 

@@ -28,6 +28,10 @@ public sealed class PkiException : Exception
     public PkiException(string message, string? cure = null)
         : base(message) => Cure = cure;
 
+    /// <summary>A failure of the disk.</summary>
+    internal PkiException(string message, string? cure, Exception cause)
+        : base(message, cause) => Cure = cure;
+
     /// <summary>Category plus reason, or zero for an ordinary error.</summary>
     public int Code { get; }
 

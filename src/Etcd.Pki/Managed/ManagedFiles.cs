@@ -154,7 +154,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"{verb} {path}: {ReasonOf(error)}", $"let this user write to {FolderOf(path)}");
+            throw new PkiException($"{verb} {path}: {ReasonOf(error)}", $"let this user write to {FolderOf(path)}", error);
         }
         SyncFolderOf(disk, path);
     }
@@ -167,7 +167,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"open {path}: {ReasonOf(error)}");
+            throw new PkiException($"open {path}: {ReasonOf(error)}", cure: null, error);
         }
     }
 }

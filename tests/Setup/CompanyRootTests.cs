@@ -86,6 +86,7 @@ public sealed class CompanyRootTests : IDisposable
             (Sign(AsCa, "-CA m.pem -CAkey m.key"), Signed, "unknown authority"),
             (Sign(AsCa, "-CA m.pem -CAkey m.key"), $"{Signed},m.pem", "path length"),
             (Sign($"{AsCa} 'nameConstraints=permitted;IP:192.0.2.0/255.255.255.0'"), Signed, "forbid 127."),
+            (Sign($"{AsCa} 'nameConstraints=permitted;dirName:d' '[d]' O=Corp"), Signed, "constraint on subjects"),
         ];
         foreach ((string signing, string files, string error) in cases)
             await _site.RunAsync($"{signing} && ! {Init} {files}", error);
@@ -100,6 +101,7 @@ public sealed class CompanyRootTests : IDisposable
         await _site.RunAsync("sed -i s/etcd.example.com/etcd.test/ a/etcd.yaml");
         await _site.RestartAsync("a");
         await RequireVerifiedAsync("root.pem");
+        await _site.FailAsync("openssl x509 -in a/ssl/server.pem -noout -subject | grep CN");
         await _site.FailAsync(As("a", "doctor"), "forbid etcd.test");
     }
 

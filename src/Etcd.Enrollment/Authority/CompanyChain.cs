@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
@@ -30,15 +31,33 @@ public sealed record CompanyChain(string Pem)
 
     internal IReadOnlyList<X509Certificate2> Certificates => CertificateReader.ReadAll(Pem);
 
+    internal bool HasNameConstraints => Certificates.Any(static link => link.Extensions[NameConstraints] is not null);
+
     private string[] Blocks => [.. PemBlock.ReadAll(Pem).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
 
     /// <summary>The hosts that its name constraints forbid. A client rejects a certificate that has even one of them.</summary>
-    internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts)
+    internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts) => !HasNameConstraints ? []
+        : [.. hosts.Where(host => TryServer(ca, Certificates[0], Certificates, [host], End).Refusal is not null)];
+
+    /// <summary>Whether a CA permits only certain subjects. Go's clients cannot check that, and others do.</summary>
+    internal static bool ConstrainsSubjects(X509Certificate2 ca)
     {
-        IReadOnlyList<X509Certificate2> chain = Certificates;
-        return chain.All(static link => link.Extensions[NameConstraints] is null)
-            ? []
-            : [.. hosts.Where(host => TryServer(ca, chain[0], chain, [host], End).Refusal is not null)];
+        Asn1Tag permitted = new(TagClass.ContextSpecific, 0, true), directoryName = new(TagClass.ContextSpecific, 4, true);
+        try
+        {
+            AsnReader? lists = ca.Extensions[NameConstraints] is { } found ? new(found.RawData, AsnEncodingRules.BER) : null;
+            for (AsnReader? subtrees = lists?.ReadSequence().ReadSequence(permitted); subtrees is { HasData: true };)
+            {
+                AsnReader subtree = subtrees.ReadSequence();
+                if (subtree.PeekTag() == directoryName && subtree.ReadSequence(directoryName).ReadSequence().HasData)
+                    return true;
+            }
+        }
+        catch (AsnContentException)
+        {
+            // It only excludes names, or the verifier rejects it.
+        }
+        return false;
     }
 
     /// <summary>Issues a server certificate, and verifies it like a client that trusts only the roots among the given ones.</summary>

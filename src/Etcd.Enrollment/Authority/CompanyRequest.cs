@@ -48,6 +48,8 @@ internal static class CompanyRequest
         CheckSigned(signed, own);
         if (!given.Any(CompanyChain.IsRoot))
             throw new PkiException("the company's root is missing", "name it too: --ca-certificate SIGNED.pem,ROOT.pem");
+        foreach (X509Certificate2 link in given)
+            CheckForOtherClients(link);
         ChainVerdict verdict = CompanyChain.TryServer(ca, signed, given, [], now);
         if (verdict.Refusal is { } refusal)
             throw new PkiException($"a client with the company's root would reject the members: {refusal.Error}", FixFor(refusal.Rule));
@@ -72,6 +74,20 @@ internal static class CompanyRequest
                 $"the signed certificate has the subject \"{signed.Subject}\", and must keep OU and serialNumber of \"{own.Subject}\"",
                 $"{SignAgain}; in Vault with use_csr_values=true, and in `openssl ca` with -preserveDN");
         }
+    }
+
+    /// <summary>What Go's rules accept, and OpenSSL or Java reject.</summary>
+    private static void CheckForOtherClients(X509Certificate2 link)
+    {
+        if (CompanyChain.ConstrainsSubjects(link))
+        {
+            throw new PkiException(
+                $"\"{link.Subject}\" has a name constraint on subjects (dirName), which the members' certificates do not meet",
+                $"{SignAgain}, with constraints on host names and addresses only");
+        }
+        using RSA? rsa = link.GetRSAPublicKey();
+        if (rsa is { KeySize: < KeySpec.SmallestRsaBits })
+            throw new PkiException($"\"{link.Subject}\" has an RSA key of only {rsa.KeySize} bits", $"{SignAgain}, by another CA");
     }
 
     private static string FixFor(CertificateRule rule) => rule switch

@@ -8,6 +8,8 @@ namespace Etcd.Enrollment.Renewing;
 /// <summary>What can go wrong with a managed cluster's certificates. A certificate that ends soon is not a problem there.</summary>
 internal static class CertificateHealth
 {
+    private static readonly string[] s_request = ["pki", "rotate", "--ca-request", "ca.csr"];
+
     public static void Declare(
         HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
         Func<IReadOnlyList<OverdueClient>> overdue, Func<IEnumerable<ClientRole>> clients)
@@ -30,7 +32,7 @@ internal static class CertificateHealth
         if (list.StolenGeneration != 0)
             yield return Run(HealthLevel.Error, "is in a rotation for stolen keys that is not complete", "pki", "rotate");
         else if (keeper.Authority is { AwaitsCompany: true })
-            yield return new(HealthLevel.Warning, "is in a rotation that waits for the company's CA") { Fix = CompanySteps.GoOn };
+            yield return Run(HealthLevel.Warning, "waits for the company to sign its new CA", s_request) with { Fix = CompanySteps.GoOn };
         else if (keeper.Authority is { Next: not null } authority)
             yield return Run(HealthLevel.Warning, $"is at step {(int)authority.Step} of 4 of a rotation of the CAs", "pki", "rotate");
     }
@@ -57,14 +59,15 @@ internal static class CertificateHealth
             yield return Run(
                 keeper.HasCompanyExpired ? HealthLevel.Error : HealthLevel.Warning,
                 $"is rejected from {day} on by clients that trust only the company's root, when its certificate from that root ends",
-                "pki", "rotate", "--ca-request", "ca.csr");
+                s_request);
         }
         if (keeper.ForbiddenHosts is [_, ..] hosts)
         {
             yield return new HealthProblem(HealthLevel.Error, "has names that the company's root does not vouch for")
             {
                 Cause = $"its name constraints forbid {string.Join(", ", hosts)}",
-                Fix = "give the member other names, or get a certificate that permits them: etcdctl pki rotate --ca-request ca.csr",
+                Fix = "give the member other names, or get a certificate that permits them",
+                Etcdctl = s_request,
             };
         }
     }

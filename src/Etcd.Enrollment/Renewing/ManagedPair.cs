@@ -47,7 +47,9 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     {
         using X509Certificate2? old = ReadCertificate();
         using PrivateKey key = Files.ReadOrCreateKey(KeyFile);
-        var holder = Holder.Member(Name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);
+        // Java, GnuTLS and OpenSSL can take a common name for a host name, and apply the constraints to it.
+        string name = issuer.Authority.CompanyOf(Role, issuer.Now) is { HasNameConstraints: true } ? "" : Name;
+        var holder = Holder.Member(name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);
         (string[] hosts, string chain) = FitToCompany(HostsAfter(old), issuer);
         string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, hosts, chain, issuer);
         if (reason is null)

@@ -16,7 +16,7 @@ internal static class ServiceCredentials
     /// <exception cref="KeyException">It cannot be decrypted.</exception>
     public static string? FindPath(string name)
     {
-        UnitCredential? credential = ServerLaunch.TryFromUsualUnit()?.Unit!.Credentials.LastOrDefault(each => each.Name == name);
+        UnitCredential? credential = ServiceUnit.FindCredential(ServerLaunch.UsualUnit, name);
         if (credential is not { IsEncrypted: true })
             return credential?.Path;
         try

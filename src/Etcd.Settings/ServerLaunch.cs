@@ -28,14 +28,11 @@ public sealed record ServerLaunch(
         TryFromUsualUnit()?.Unit!.EnvironmentFiles.Contains(Path.GetFullPath(path)) == true;
 
     /// <returns>Null if there is none, or it starts another program, such as a shell.</returns>
-    public static ServerLaunch? TryFromUsualUnit() => TryFromUnit(UsualUnit);
-
-    /// <inheritdoc cref="TryFromUsualUnit"/>
-    public static ServerLaunch? TryFromUnit(string name)
+    public static ServerLaunch? TryFromUsualUnit()
     {
         try
         {
-            return FromUnit(name);
+            return FromUnit(UsualUnit);
         }
         catch (SettingsException)
         {

@@ -22,9 +22,6 @@ public sealed partial record ServiceUnit(
 
     public IReadOnlyList<string> SupplementaryGroups { get; private init; } = [];
 
-    /// <summary>Of two with the same name, the last counts.</summary>
-    public IReadOnlyList<UnitCredential> Credentials { get; private init; } = [];
-
     public UnitSandbox Sandbox { get; private init; } = new(static _ => []);
 
     /// <summary>The <c>Key=value</c> lines that decide what its program sees and may do. Null if another unit with the same lines would not
@@ -39,12 +36,7 @@ public sealed partial record ServiceUnit(
     /// <exception cref="SettingsException">A file is unreadable, or the unit starts nothing.</exception>
     public static ServiceUnit Read(string path, IEnumerable<string> folders, string hostName)
     {
-        IEnumerable<string> dropIns = folders.Select(folder => Path.Combine(folder, Path.GetFileName(path) + ".d")).Where(Directory.Exists)
-            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
-            .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
-        Dictionary<string, List<string>> settings = [];
-        foreach (string file in dropIns.Prepend(path))
-            ReadSettings(file, settings);
+        Dictionary<string, List<string>> settings = ReadWithDropIns(path, folders);
         IEnumerable<string> All(string key) => settings.GetValueOrDefault(key, []).Select(value => Specify(value, path, hostName));
 
         Dictionary<string, string> variables = [];
@@ -65,14 +57,26 @@ public sealed partial record ServiceUnit(
             EnvironmentFiles = files,
             Group = All("Group").LastOrDefault(""),
             SupplementaryGroups = [.. All("SupplementaryGroups").SelectMany(Words)],
-            Credentials =
-            [
-                .. UnitCredential.Parse(All("LoadCredential"), isEncrypted: false),
-                .. UnitCredential.Parse(All("LoadCredentialEncrypted"), isEncrypted: true),
-            ],
             Sandbox = new UnitSandbox(All),
             ExecutionSettings = isTiedToUnit ? null : [.. settings.Keys.SelectMany(key => ExecutionSetting.Copy(key, All(key)))],
         };
+    }
+
+    /// <summary>It reads no environment file, because the service's own user may not.</summary>
+    /// <returns>Null if the unit cannot be read, or loads no such credential.</returns>
+    public static UnitCredential? FindCredential(string unit, string name)
+    {
+        try
+        {
+            Dictionary<string, List<string>> settings = Find(unit, Folders) is { } path ? ReadWithDropIns(path, Folders) : [];
+            return UnitCredential.Parse(settings.GetValueOrDefault("LoadCredential", []), isEncrypted: false)
+                .Concat(UnitCredential.Parse(settings.GetValueOrDefault("LoadCredentialEncrypted", []), isEncrypted: true))
+                .LastOrDefault(each => each.Name == name);
+        }
+        catch (Exception unreadable) when (unreadable is SettingsException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>
@@ -139,4 +143,15 @@ public sealed partial record ServiceUnit(
 
     [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Variable();
+
+    private static Dictionary<string, List<string>> ReadWithDropIns(string path, IEnumerable<string> folders)
+    {
+        IEnumerable<string> dropIns = folders.Select(folder => Path.Combine(folder, Path.GetFileName(path) + ".d")).Where(Directory.Exists)
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
+            .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
+        Dictionary<string, List<string>> settings = [];
+        foreach (string file in dropIns.Prepend(path))
+            ReadSettings(file, settings);
+        return settings;
+    }
 }

@@ -84,7 +84,7 @@ public sealed class ServiceTests
     /// <remarks>No systemd runs here, so the script gives the member its credential.</remarks>
     [Fact]
     public void Init_WithATpm_LeavesNothingForAThief_AndDoctorFindsWhatIsAdded() => Run($$"""
-        openssl rand -hex 16 >/etc/machine-id; openssl rand -hex 32 >key; mkdir tpm; rm -rf /root/.aws /root/.config
+        openssl rand -hex 16 >/etc/machine-id; openssl rand -hex 32 >key; mkdir tpm
         # As the kernel's resource manager does, this closes the sessions that the last program has left open.
         printf '#!/bin/sh\ntpm2 flushcontext -l -T $SYSTEMD_TPM2_DEVICE; exec /bin/systemd-creds "$@"' >wrapper
         install wrapper /usr/sbin/systemd-creds
@@ -97,13 +97,15 @@ public sealed class ServiceTests
         mv key copy; bound --if-needed >said; says Unchanged
         own=/run/credentials/etcd.service; cred=/etc/etcd/encryption-key.cred; mkdir -p $own
         systemd-creds decrypt --name=encryption-key $cred $own/encryption-key
-        (set -a; . $conf; CREDENTIALS_DIRECTORY=$own exec /given/etcd 2>log) & member=$!
+        chown -R etcd $own; (set -a; . $conf; export CREDENTIALS_DIRECTORY=$own HOME=/var/lib/etcd
+          exec setpriv --reuid etcd --regid etcd --clear-groups /given/etcd 2>log) & member=$!
         until grep -q 'ready to serve' log; do kill -0 $member; sleep 0.1; done
         . /etc/etcd/etcdctl.env; /given/etcdctl encryption status --wait
         thief() { /given/etcdctl doctor --security >said || true; says "$1"; }
         thief 'no usable key, PIN\|cannot judge the swap space$'
         cp copy /etc/etcd/left.key; thief 'could use other keys (/etc/etcd/left.key)'
-        systemd-creds encrypt --with-key=host --name=encryption-key copy $cred; thief "could decrypt the data .*($cred)"
+        systemd-creds encrypt --with-key=host --name=encryption-key copy $cred; chmod 644 $cred
+        thief "could decrypt the data .*($cred)"
         """);
 
     private static void Run(string script) => ScratchMachine.Run(Path.GetDirectoryName(OurProgram.Native("etcd"))!, $$"""

@@ -16,7 +16,7 @@ namespace Etcd.Hosting.Security;
 /// <summary>Lists the secrets that a copy of this machine's disks would give away (docs/secure/sealed-keys.md#check). Used once.</summary>
 internal sealed class DiskSecrets(ServerOptions options)
 {
-    private const int MaxKeyBytes = 64 << 10, MaxEntries = 2000, MaxDepth = 3;
+    private const int MaxKeyBytes = 64 << 10, MaxEntries = 2000;
 
     private static readonly string[] s_bucketFiles =
         ["AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "AZURE_FEDERATED_TOKEN_FILE", "GOOGLE_APPLICATION_CREDENTIALS"];
@@ -40,10 +40,10 @@ internal sealed class DiskSecrets(ServerOptions options)
         if (KeeperSetup.PkiOf(options, Logger.None) is { } pki)
         {
             AddExposedKeys(new MemberKeyFiles(pki));
-            AddStrayKeys(Path.GetDirectoryName(pki.CaDirectory)!, MaxDepth);
+            AddStrayKeys(Path.GetDirectoryName(pki.CaDirectory)!, isRecursive: true);
         }
         foreach (string key in tlsKeys.Where(static path => path.Length > 0))
-            AddStrayKeys(Path.GetDirectoryName(Path.GetFullPath(key))!, depth: 0);
+            AddStrayKeys(Path.GetDirectoryName(Path.GetFullPath(key))!, isRecursive: false);
         if (ReadText("/proc/swaps")?.Trim().Split('\n')[1..].Any(static line => !line.Contains("zram", StringComparison.Ordinal)) == true)
             Add(Kind.Unknown, "the swap space");
         return _facts;
@@ -102,8 +102,7 @@ internal sealed class DiskSecrets(ServerOptions options)
     /// <summary>The credential itself is in memory, in a folder with the unit's name. What counts is the file that systemd loads.</summary>
     private void AddCredential(Kind kind, string path)
     {
-        UnitCredential? source = ServerLaunch.TryFromUnit(Path.GetFileName(Path.GetDirectoryName(path)!))?.Unit!.Credentials
-            .LastOrDefault(each => each.Name == Path.GetFileName(path));
+        UnitCredential? source = ServiceUnit.FindCredential(Path.GetFileName(Path.GetDirectoryName(path)!), Path.GetFileName(path));
         if (source?.NeedsTpm() is not { } needsTpm)
             Add(Kind.Unknown, source?.Path ?? $"the source of {path}");
         else if (!needsTpm && !MemoryFiles.Has(source.Path))
@@ -123,7 +122,7 @@ internal sealed class DiskSecrets(ServerOptions options)
     }
 
     /// <summary>Copies, the files of an earlier member, and those that were issued for a client.</summary>
-    private void AddStrayKeys(string folder, int depth)
+    private void AddStrayKeys(string folder, bool isRecursive)
     {
         if (!IsOnDisk(folder) || folder == Path.GetFullPath(options.Member.MemberDirectory) || Path.GetFileName(folder) == "lost+found")
             return;
@@ -135,18 +134,23 @@ internal sealed class DiskSecrets(ServerOptions options)
                     throw new IOException("too many files");
                 if (!Directory.Exists(path))
                     AddFiles(Kind.StrayKey, LooksLikeAKey(path) ? [path] : []);
-                else if (depth > 0)
-                    AddStrayKeys(path, depth - 1);
+                else if (isRecursive)
+                    AddStrayKeys(path, isRecursive);
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             Add(Kind.Unknown, folder);
         }
+    }
 
-        static bool LooksLikeAKey(string path) => Path.GetExtension(path) == ".key" || (ReadText(path) is { } text
-            ? text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
-            : Path.GetFileName(path).Contains(".pem", StringComparison.Ordinal) || path.EndsWith("key", StringComparison.Ordinal));
+    private static bool LooksLikeAKey(string path)
+    {
+        (string name, string? text) = (Path.GetFileName(path), ReadText(path));
+        return Path.GetExtension(name) is ".p8" or ".pk8" or ".p12" or ".pfx" or ".jks"
+            || (text?.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ?? name.Contains(".pem", StringComparison.Ordinal))
+            || (name.Contains("key", StringComparison.OrdinalIgnoreCase) && !name.Contains(".cred", StringComparison.Ordinal)
+                && text?.Contains("-----BEGIN", StringComparison.Ordinal) != true);
     }
 
     private void Add(Kind kind, string place)

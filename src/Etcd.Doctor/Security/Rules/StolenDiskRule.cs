@@ -39,11 +39,12 @@ internal static class StolenDiskRule
         {
             return disk.Secrets.Count > 0
                 ? NotChecked($"it found no secret, but cannot judge {string.Join(", ", disk.Secrets.Select(static one => one.Place))}")
-                : Passed("its data is encrypted, and its settings and folders have no usable key, PIN, token or password");
+                : Passed("its data is encrypted, and its settings and folders have no usable key, PIN, token or password; "
+                    + "it cannot see lines that are commented out, or deleted files");
         }
         return new Observation(
             disk.SealsKeys ? Outcome.Failed : Outcome.Warning,
             $"unless the device is encrypted, a thief could {string.Join("; ", found.Select(static one => one.Effect))}",
-            new Fix($"{string.Join("; ", found.Select(static one => one.Fix).Distinct())} (docs/secure/sealed-keys.md#check)"));
+            new Fix($"{string.Join("; ", found.Select(static one => one.Fix).Distinct())} (docs/secure/sealed-keys.md)"));
     }
 }

@@ -87,6 +87,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         _report.Add($"  cluster   {report.ClusterId:x} in {folder.Root}, with {name} as its only member");
         _report.AddRange(Describe(report).Concat(ContentText.Of(report.Data)));
         ClusterSettings shared = SettingsIn(report.Setup, _keys!);
+        if (_cas!.WereSealed)
+            shared.Flags[SharedSettings.SealKeys] = "true";
         if (report.Data.V2.HasKeys)
             shared.Flags.TryAdd("enable-v2", "");
         if (from.IsCopy)
@@ -94,7 +96,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             string original = shared.Flags.TryGetValue(SharedSettings.ClusterName, out string? named) ? named : "a backup";
             shared.Flags[SharedSettings.ClusterName] = $"copy of {original}";
         }
-        return (_cas!.Authority, shared);
+        return (_cas.Authority, shared);
     }
 
     /// <summary>Fences the old cluster if that was asked for, and puts the data in place.</summary>

@@ -4,6 +4,7 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Archive.Writing;
 using Etcd.Encryption;
+using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -73,8 +74,11 @@ internal static class StartCheck
     private static async Task CheckFilesAsync(ServerOptions options, Task key, Logger log)
     {
         await key.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (key.IsCompletedSuccessfully || options.SealsKeys is null)
-            StartFiles.CheckFiles(options, peersShareFiles: false, log);
+        if (!key.IsCompletedSuccessfully && options.SealsKeys is not null)
+            return;
+        StartFiles.CheckFiles(options, peersShareFiles: false, log);
+        if (KeeperSetup.PkiOf(options, Logger.None) is { } pki)
+            await AuthorityFolder.ReadAsync(pki.CaDirectory, pki.Certificates.Files);
     }
 
     private static void CheckData(ServerOptions options)

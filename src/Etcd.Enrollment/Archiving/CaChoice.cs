@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
@@ -9,7 +10,11 @@ namespace Etcd.Enrollment.Archiving;
 
 /// <summary>The CAs of a restored cluster.</summary>
 /// <param name="Origin">Tells the operator where they are from, and what is left to do.</param>
-internal sealed record RestoredCas(ClusterAuthority Authority, string Origin);
+internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
+{
+    /// <summary>They come from a copy with sealed keys, which must not reach the new disk in plain text.</summary>
+    public bool WereSealed { get; init; }
+}
 
 /// <summary>Chooses the CAs of a restored cluster. They are its newest whatever the moment, because the clients' files are.</summary>
 internal sealed class CaChoice(TimeProvider clock)
@@ -30,13 +35,15 @@ internal sealed class CaChoice(TimeProvider clock)
     /// <summary>The CAs to use if the backup has none.</summary>
     public ClusterAuthority? Spare { get; init; }
 
+    private string CopiedCas => Directory.Exists(Path.Combine(CopyFolder, "ca")) ? Path.Combine(CopyFolder, "ca") : CopyFolder;
+
     /// <param name="setup">Null if the backup has none.</param>
     /// <exception cref="BootException">There are no CAs that the clients would accept.</exception>
     public RestoredCas Choose(ArchivedSetup? setup)
     {
         if (MakesNew)
             return new(ClusterAuthority.Create(clock), "new; `etcdctl client add NAME` gives a client its new files");
-        RestoredCas kept = CopyFolder.Length > 0 ? FromCopy(CopyFolder, setup)
+        RestoredCas kept = CopyFolder.Length > 0 ? FromCopy(CopyFolder, setup) with { WereSealed = IsCopySealed() }
             : setup is { Authority.Length: > 0 }
                 ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
             : Spare is { } spare ? new(spare, "not in the backup")
@@ -57,9 +64,12 @@ internal sealed class CaChoice(TimeProvider clock)
         return kept.Authority.Next is null ? kept : kept with { Origin = $"{kept.Origin}. Complete their rotation: etcdctl pki rotate" };
     }
 
+    private bool IsCopySealed() =>
+        AuthorityFolder.SecretFiles(CopiedCas).Where(Files.Exists).Any(path => KeyProtection.IsSealed(Files.ReadBytes(path)));
+
     private RestoredCas FromCopy(string folder, ArchivedSetup? setup)
     {
-        ClusterAuthority authority = Read(Directory.Exists(Path.Combine(folder, "ca")) ? Path.Combine(folder, "ca") : folder);
+        ClusterAuthority authority = Read(CopiedCas);
         return setup is null ? new(authority, $"from {folder}; the backup cannot confirm that they are its cluster's newest")
             : authority.Trusted.Any(set => setup.CaPin.Span.SequenceEqual(set.Client.Pin))
                 ? new(authority, $"from {folder}; clients keep their files")

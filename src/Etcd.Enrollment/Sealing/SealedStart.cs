@@ -33,9 +33,7 @@ internal sealed class SealedStart(MemberPki pki)
             _files.Rename(root.Key, root.SealedKey);
         try
         {
-            // An interrupted write may have left a plain key.
-            foreach (string folder in _keys.Paths.Select(static path => Path.GetDirectoryName(Path.GetFullPath(path))!).Distinct())
-                _files.Clean(folder, []);
+            DeleteDrafts();
             ReplaceExposedKeys();
         }
         catch (PkiException failure)
@@ -68,8 +66,17 @@ internal sealed class SealedStart(MemberPki pki)
         }
     }
 
+    /// <summary>An interrupted write may have left a plain key.</summary>
+    private void DeleteDrafts()
+    {
+        foreach (string folder in _keys.Paths.Select(static path => Path.GetDirectoryName(Path.GetFullPath(path))!).Distinct())
+            _files.Clean(folder, []);
+    }
+
     private void Unseal(string[] sealedFiles)
     {
+        if (sealedFiles.Length > 0)
+            DeleteDrafts();
         string[] onlySealed = [_keys.Exposed.ListFile, pki.Certificates.NextPeerKeyFile];
         foreach (string path in sealedFiles.Except(onlySealed))
             _files.WriteSecret(path, _files.ReadSecret(path));

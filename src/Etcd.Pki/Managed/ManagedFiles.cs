@@ -137,7 +137,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"remove a file in {folder}: {ReasonOf(error)}");
+            throw new PkiException($"remove a file in {folder}: {ReasonOf(error)}", cure: null, error);
         }
     }
 

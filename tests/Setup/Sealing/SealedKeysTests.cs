@@ -122,6 +122,19 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task SealedCopyOfTheCas_StaysSealedInARestore_AndCheckFindsItsDamage()
+    {
+        await _site.InitAsync("a", 1, "$KEY --seal-keys");
+        await _site.RunAsync($"{As("a", "snapshot save s.db")} && mkdir -p a/b/c/d/e && touch a/b/c/d/e/root.p12");
+        await _site.FailAsync(As("a", "doctor --security"), $"other keys ({_site.PathOf("a/b/c/d/e/root.p12")})");
+        await _site.StopAsync("a");
+
+        await _site.RunAsync("etcd init --name n --address $NET.1 --dir n --from s.db --ca-from a/ca $KEY && ! grep -r 'PRIVATE KEY' n");
+
+        await _site.RunAsync("sed -i 3d n/ca/ca-key.pem; ! etcd check --config-file n/etcd.yaml", "altered or cut off");
+    }
+
+    [Fact]
     public async Task SealedVault_DelaysOnlyAStart()
     {
         using RealVault vault = await _site.StartVaultAsync();

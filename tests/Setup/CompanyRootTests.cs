@@ -61,7 +61,8 @@ public sealed class CompanyRootTests : IDisposable
         await _site.FailAsync("curl -sSfk --cert x.pem --key x.key https://$NET.1:2379/version");
         await _site.FailAsync("curl -sSfk --cert x.pem --key x.key https://$NET.1:2380/version");
         await _site.RunAsync(
-            $"{As("a", "client add app --prefix /a --out app")} && {As("app", "client renew")} && echo n=$(grep -c BEGIN app/ca.pem)", "n=2");
+            $"{As("a", "client add app --prefix /a --out app")} && {As("app", "client renew")} && echo n=$(grep -c BEGIN app/ca.pem)",
+            "n=2");
 
         await _site.RunAsync(As("a", "pki rotate --self-signed --skip-clients"), "have it revoked", "reject the members");
         await _site.FailAsync($"{Curl} root.pem");
@@ -73,7 +74,8 @@ public sealed class CompanyRootTests : IDisposable
         await PrepareAsync("openssl");
         await _site.RunAsync($"{Init} --ca-request ca.csr && {Init} --ca-request again.csr");
         await _site.FailAsync(Init, "waits for the company");
-        await _site.RunAsync($"openssl req -x509 {NewKey} -subj /CN=mid -CA root.pem -CAkey root.key -keyout m.key -out m.pem -addext {AsCa}");
+        await _site.RunAsync(
+            $"openssl req -x509 {NewKey} -subj /CN=mid -CA root.pem -CAkey root.key -keyout m.key -out m.pem -addext {AsCa}");
         (string Signing, string Files, string Error)[] cases =
         [
             (Sign("basicConstraints=CA:false"), Signed, "no right to sign"),
@@ -106,7 +108,8 @@ public sealed class CompanyRootTests : IDisposable
     }
 
     private static string Sign(string extensions, string flags = "") =>
-        $"printf '%s\\n' {extensions} >ext && openssl x509 -req -in ca.csr -CA root.pem -CAkey root.key -extfile ext -out signed.pem {flags}";
+        $"printf '%s\\n' {extensions} >ext && "
+        + $"openssl x509 -req -in ca.csr -CA root.pem -CAkey root.key -extfile ext -out signed.pem {flags}";
 
     /// <summary>Makes <c>root.pem</c>.</summary>
     /// <returns>The command that turns <c>ca.csr</c> into <c>signed.pem</c>.</returns>

@@ -28,15 +28,16 @@ public sealed class PkiException : Exception
     public PkiException(string message, string? cure = null)
         : base(message) => Cure = cure;
 
-    /// <summary>A failure of the disk.</summary>
-    internal PkiException(string message, string? cure, Exception cause)
-        : base(message, cause) => Cure = cure;
+    private PkiException(string message, Exception cause)
+        : base(message, cause)
+    {
+    }
 
     /// <summary>Category plus reason, or zero for an ordinary error.</summary>
     public int Code { get; }
 
     /// <summary>What the user can do about it, or null when the message says it all.</summary>
-    public string? Cure { get; }
+    public string? Cure { get; private init; }
 
     /// <summary>The line that cfssl prints: <c>{"code":5100,"message":"…"}</c>, or just the message when there is no code.</summary>
     public string Line => Code == 0 ? Message : $"{{\"code\":{Code},\"message\":{GoJsonWriter.Quote(Message)}}}";
@@ -44,6 +45,9 @@ public sealed class PkiException : Exception
     /// <summary>The same error with a cure, for callers that know the field or file by name.</summary>
     public PkiException WithCure(string cure) =>
         Code == 0 ? new PkiException(Message, cure) : new PkiException((PkiErrorCategory)(Code / 1000 * 1000), Code % 1000, Message, cure);
+
+    /// <summary>A failure of the disk, which keeps its cause.</summary>
+    internal static PkiException OfDisk(string message, Exception cause, string? cure = null) => new(message, cause) { Cure = cure };
 
     private static string StandardMessage(PkiErrorCategory category, int reason) => (category, reason) switch
     {

@@ -137,7 +137,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"remove a file in {folder}: {ReasonOf(error)}", cure: null, error);
+            throw PkiException.OfDisk($"remove a file in {folder}: {ReasonOf(error)}", error);
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"{verb} {path}: {ReasonOf(error)}", $"let this user write to {FolderOf(path)}", error);
+            throw PkiException.OfDisk($"{verb} {path}: {ReasonOf(error)}", error, $"let this user write to {FolderOf(path)}");
         }
         SyncFolderOf(disk, path);
     }
@@ -167,7 +167,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"open {path}: {ReasonOf(error)}", cure: null, error);
+            throw PkiException.OfDisk($"open {path}: {ReasonOf(error)}", error);
         }
     }
 }

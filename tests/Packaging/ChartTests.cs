@@ -39,6 +39,8 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
 
         // It gets as far as asking for Kubernetes, which is the first step after the flags.
         var outside = new Dictionary<string, string> { ["KUBERNETES_SERVICE_HOST"] = "" };
+        if (manifests.Contains("ETCD_ENCRYPTION_KEY", StringComparison.Ordinal))
+            outside["ETCD_ENCRYPTION_KEY"] = $"file:{Path.Combine(Golden.Root, "../Etcd.Encryption.Tests/Golden/version-1/key")}";
         ToolResult start = RealTool.Run(OurProgram.Native("etcd"), flags, environment: outside);
 
         Assert.Contains("--statefulset needs the Kubernetes API", start.Error, StringComparison.Ordinal);

@@ -95,7 +95,8 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
             [.. list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Union([folder.ClientUrl])];
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<string> failures = [];
-        await foreach (Task<MemberListResponse> call in Task.WhenEach(endpoints.Select(endpoint => AskAsync(endpoint, either.Token))))
+        EtcdClientOptions root = AsRoot(new EtcdClientOptions { Endpoints = endpoints, RequestTimeout = s_askLimit });
+        await foreach (Task<MemberListResponse> call in Task.WhenEach(endpoints.Select(endpoint => AskAsync(root, endpoint, either.Token))))
         {
             try
             {
@@ -113,9 +114,9 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
             $"start the members that are down, and repeat this command. If {plan.Name} was removed, {JoinAgain}");
     }
 
-    private async Task<MemberListResponse> AskAsync(string endpoint, CancellationToken cancellationToken)
+    private static async Task<MemberListResponse> AskAsync(EtcdClientOptions root, string endpoint, CancellationToken cancellationToken)
     {
-        using var client = new EtcdClient(AsRoot(new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = s_askLimit }));
+        using var client = new EtcdClient(root with { Endpoints = [endpoint] });
         return await client.Cluster.ListAsync(isSerializable: false, cancellationToken);
     }
 

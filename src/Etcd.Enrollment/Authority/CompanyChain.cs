@@ -36,8 +36,13 @@ public sealed record CompanyChain(string Pem)
     private string[] Blocks => [.. PemBlock.ReadAll(Pem).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
 
     /// <summary>The hosts that its name constraints forbid. A client rejects a certificate that has even one of them.</summary>
-    internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts) => !HasNameConstraints ? []
-        : [.. hosts.Where(host => TryServer(ca, Certificates[0], Certificates, [host], End).Refusal is not null)];
+    internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts)
+    {
+        if (!HasNameConstraints)
+            return [];
+        (IReadOnlyList<X509Certificate2> chain, DateTimeOffset end) = (Certificates, End);
+        return [.. hosts.Where(host => TryServer(ca, chain[0], chain, [host], end).Refusal is not null)];
+    }
 
     /// <summary>Whether a CA permits only certain subjects. Go's clients cannot check that, and others do.</summary>
     internal static bool ConstrainsSubjects(X509Certificate2 ca)

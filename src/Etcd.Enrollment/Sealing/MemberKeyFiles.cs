@@ -4,6 +4,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 using Etcd.Server.Encrypting;
 
@@ -25,7 +26,7 @@ internal sealed class MemberKeyFiles(MemberPki pki)
     /// <summary>Null if <c>--seal-keys</c> is not set.</summary>
     public KeySeal? Seal => _files.Protection.Seal as KeySeal;
 
-    public ExposedKeys Exposed => new(_files, Path.GetDirectoryName(Path.GetFullPath(pki.Certificates.Peer.CertificateFile))!);
+    public ExposedKeys Exposed => new(_files, FileReplacement.FolderOf(pki.Certificates.Peer.CertificateFile));
 
     /// <summary>Those that exist.</summary>
     public string[] Paths =>

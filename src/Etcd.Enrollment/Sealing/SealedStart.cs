@@ -4,6 +4,7 @@ using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 
@@ -69,7 +70,7 @@ internal sealed class SealedStart(MemberPki pki)
     /// <summary>An interrupted write may have left a plain key.</summary>
     private void DeleteDrafts()
     {
-        foreach (string folder in _keys.Paths.Select(static path => Path.GetDirectoryName(Path.GetFullPath(path))!).Distinct())
+        foreach (string folder in _keys.Paths.Select(FileReplacement.FolderOf).Distinct())
             _files.Clean(folder, []);
     }
 

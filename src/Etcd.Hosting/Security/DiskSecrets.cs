@@ -6,6 +6,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
 using Etcd.Protocol.Security;
 using Etcd.Settings;
 using Etcd.Tls;
@@ -42,8 +43,8 @@ internal sealed class DiskSecrets(ServerOptions options)
             AddExposedKeys(new MemberKeyFiles(pki));
             AddStrayKeys(Path.GetDirectoryName(pki.CaDirectory)!, isRecursive: true);
         }
-        foreach (string key in tlsKeys.Where(static path => path.Length > 0))
-            AddStrayKeys(Path.GetDirectoryName(Path.GetFullPath(key))!, isRecursive: false);
+        foreach (string folder in tlsKeys.Where(static path => path.Length > 0).Select(FileReplacement.FolderOf).Distinct())
+            AddStrayKeys(folder, isRecursive: false);
         if (ReadText("/proc/swaps")?.Trim().Split('\n')[1..].Any(static line => !line.Contains("zram", StringComparison.Ordinal)) == true)
             Add(Kind.Unknown, "the swap space");
         return _facts;

@@ -8,7 +8,7 @@ namespace Etcd.Cryptography.Certificates;
 /// <param name="Kind">The tag of GeneralName (RFC 5280 §4.2.1.6).</param>
 internal readonly record struct AlternativeName(int Kind, ReadOnlyMemory<byte> Value)
 {
-    public const int Mail = 1, Dns = 2, Uri = 6, Address = 7;
+    public const int Mail = 1, Dns = 2, Subject = 4, Uri = 6, Address = 7;
 
     public string Text => Encoding.ASCII.GetString(Value.Span);
 

@@ -1,12 +1,15 @@
 using System.Formats.Asn1;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.GoText;
 
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>Which names an authority may vouch for (RFC 5280 §4.2.1.10): DNS names, addresses, mailboxes and the hosts of URIs.</summary>
-internal sealed class NameConstraints
+public sealed class NameConstraints
 {
+    public const string Oid = "2.5.29.30";
+
     /// <summary>Go's limit, so that no certificate can keep the verifier busy.</summary>
     private const int MostComparisons = 250_000;
 
@@ -14,16 +17,30 @@ internal sealed class NameConstraints
     private static readonly Asn1Tag s_excluded = new(TagClass.ContextSpecific, 1, isConstructed: true);
 
     private readonly List<AlternativeName> _permitted = [], _excluded = [];
+    private bool _limitsSubjects;
 
     private NameConstraints()
     {
     }
 
     /// <summary>It also constrains names of a kind that Go does not look at.</summary>
-    public bool HasUnknownKind { get; private set; }
+    internal bool HasUnknownKind { get; private set; }
+
+    /// <summary>Whether a CA permits only certain subjects. Go's clients cannot check that, and others do.</summary>
+    public static bool LimitSubjects(X509Certificate2 ca)
+    {
+        try
+        {
+            return ca.Extensions[Oid] is { } own && Read(new AsnReader(own.RawData, AsnEncodingRules.DER).ReadSequence())._limitsSubjects;
+        }
+        catch (Exception malformed) when (malformed is AsnContentException or RefusedCertificateException)
+        {
+            return false; // The verifier rejects it.
+        }
+    }
 
     /// <exception cref="RefusedCertificateException">Go refuses it.</exception>
-    public static NameConstraints Read(AsnReader contents)
+    internal static NameConstraints Read(AsnReader contents)
     {
         var constraints = new NameConstraints();
         foreach ((Asn1Tag tag, List<AlternativeName> list) in (ReadOnlySpan<(Asn1Tag, List<AlternativeName>)>)[(s_permitted, constraints._permitted), (s_excluded, constraints._excluded)])
@@ -38,7 +55,7 @@ internal sealed class NameConstraints
 
     /// <summary>Looks at every name of a certificate below the authority.</summary>
     /// <exception cref="RefusedCertificateException">A name is excluded or not permitted.</exception>
-    public void Check(IReadOnlyList<AlternativeName> names)
+    internal void Check(IReadOnlyList<AlternativeName> names)
     {
         if ((long)names.Count * (_permitted.Count + _excluded.Count) > MostComparisons)
             throw new RefusedCertificateException(CertificateRule.Constraint, "x509: too many constraints");
@@ -67,6 +84,8 @@ internal sealed class NameConstraints
             ReadOnlyMemory<byte> encoded = tree.ReadEncodedValue();
             AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
             var constraint = new AlternativeName(kind, encoded.Slice(offset, length));
+            // An empty subject permits all.
+            _limitsSubjects |= kind == AlternativeName.Subject && list == _permitted && constraint.Value.Span is not [_, 0];
             if (Word(kind) is null)
                 HasUnknownKind = true;
             else if (kind == AlternativeName.Address ? length is not (8 or 32) : !IsDomain(constraint.Text))

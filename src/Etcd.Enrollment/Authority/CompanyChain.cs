@@ -1,4 +1,3 @@
-using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
@@ -16,8 +15,6 @@ namespace Etcd.Enrollment.Authority;
 /// <param name="Pem">The company's certificate for that key comes first, and the root last.</param>
 public sealed record CompanyChain(string Pem)
 {
-    private const string NameConstraints = "2.5.29.30";
-
     /// <summary>What a server sends after its own certificate.</summary>
     public string Intermediates => string.Concat(Blocks[..^1]);
 
@@ -31,7 +28,7 @@ public sealed record CompanyChain(string Pem)
 
     internal IReadOnlyList<X509Certificate2> Certificates => CertificateReader.ReadAll(Pem);
 
-    internal bool HasNameConstraints => Certificates.Any(static link => link.Extensions[NameConstraints] is not null);
+    internal bool HasNameConstraints => Certificates.Any(static link => link.Extensions[NameConstraints.Oid] is not null);
 
     private string[] Blocks => [.. PemBlock.ReadAll(Pem).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
 
@@ -42,27 +39,6 @@ public sealed record CompanyChain(string Pem)
             return [];
         (IReadOnlyList<X509Certificate2> chain, DateTimeOffset end) = (Certificates, End);
         return [.. hosts.Where(host => TryServer(ca, chain[0], chain, [host], end).Refusal is not null)];
-    }
-
-    /// <summary>Whether a CA permits only certain subjects. Go's clients cannot check that, and others do.</summary>
-    internal static bool ConstrainsSubjects(X509Certificate2 ca)
-    {
-        Asn1Tag permitted = new(TagClass.ContextSpecific, 0, true), directoryName = new(TagClass.ContextSpecific, 4, true);
-        try
-        {
-            AsnReader? lists = ca.Extensions[NameConstraints] is { } found ? new(found.RawData, AsnEncodingRules.BER) : null;
-            for (AsnReader? subtrees = lists?.ReadSequence().ReadSequence(permitted); subtrees is { HasData: true };)
-            {
-                AsnReader subtree = subtrees.ReadSequence();
-                if (subtree.PeekTag() == directoryName && subtree.ReadSequence(directoryName).ReadSequence().HasData)
-                    return true;
-            }
-        }
-        catch (AsnContentException)
-        {
-            // It only excludes names, or the verifier rejects it.
-        }
-        return false;
     }
 
     /// <summary>Issues a server certificate, and verifies it like a client that trusts only the roots among the given ones.</summary>

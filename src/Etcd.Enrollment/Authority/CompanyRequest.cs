@@ -79,7 +79,7 @@ internal static class CompanyRequest
     /// <summary>What Go's rules accept, and OpenSSL or Java reject.</summary>
     private static void CheckForOtherClients(X509Certificate2 link)
     {
-        if (CompanyChain.ConstrainsSubjects(link))
+        if (NameConstraints.LimitSubjects(link))
         {
             throw new PkiException(
                 $"\"{link.Subject}\" has a name constraint on subjects (dirName), which the members' certificates do not meet",

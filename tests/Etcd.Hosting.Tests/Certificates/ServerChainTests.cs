@@ -16,7 +16,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Etcd.Hosting.Tests.Certificates;
 
 /// <summary>A member's server certificate, as a program sees it that read its CA file once and verifies by Go's rules.</summary>
-public sealed class BridgeTests : IDisposable
+public sealed class ServerChainTests : IDisposable
 {
     private static readonly TimeSpan s_life = TimeSpan.FromDays(90);
 
@@ -25,7 +25,7 @@ public sealed class BridgeTests : IDisposable
     private readonly MemberCertificates _files;
     private readonly CertificateKeeper _keeper;
 
-    public BridgeTests()
+    public ServerChainTests()
     {
         _files = MemberCertificates.InLayout(new ClusterLayout(_folder.Path), "a", ["10.0.0.1"], ["10.0.0.1"]);
         _keeper = new CertificateKeeper(_folder.Combine("ca"), _files, s_life, _clock, Logger.None);

@@ -2,6 +2,7 @@ using Etcd.Client;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
 using Etcd.Networking.Dialling;
 using Etcd.Networking.Dns;
 using Etcd.Server;
@@ -121,7 +122,7 @@ internal static class DiscoverySetup
     {
         try
         {
-            return TlsPolicy.Load(
+            return TransportPolicies.LoadOne(
                 new TlsSettings
                 {
                     ClientCertFile = flags.CertFile,
@@ -131,15 +132,13 @@ internal static class DiscoverySetup
                     IsSelfSigned = flags.SkipsTlsVerification, // What proves nothing is not verified.
                 },
                 log,
-                TimeProvider.System);
+                ("--client-cert-file", "--discovery-cert"), ("--client-key-file", "--discovery-key"));
         }
-        catch (TlsConfigException refused)
+        catch (BootException refused)
         {
-            string fix = refused.Cure.Replace("--client-cert-file", "--discovery-cert", StringComparison.Ordinal)
-                .Replace("--client-key-file", "--discovery-key", StringComparison.Ordinal);
             throw new BootException(
                 $"failed to join discovery cluster ({refused.Message})",
-                $"check --discovery-cert, --discovery-key and --discovery-cacert: {fix}", cause: refused);
+                $"check --discovery-cert, --discovery-key and --discovery-cacert: {refused.Cure}", cause: refused);
         }
     }
 }

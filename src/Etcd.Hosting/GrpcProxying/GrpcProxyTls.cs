@@ -17,7 +17,7 @@ internal sealed class GrpcProxyTls : IDisposable
     /// <exception cref="BootException">The settings or the files cannot work.</exception>
     public GrpcProxyTls(GrpcProxySettings settings, Logger log)
     {
-        Clients = Load(ClientSide(settings, log), log, ("--cipher-suites", "--listen-cipher-suites"));
+        Clients = TransportPolicies.LoadOne(ClientSide(settings, log), log, ("--cipher-suites", "--listen-cipher-suites"));
         if (Clients.Settings.HasCertificate)
             log.Info("gRPC proxy server TLS", ("tls-info", Clients.Settings.ToString()));
         RefuseName(settings.Cert);
@@ -28,7 +28,7 @@ internal sealed class GrpcProxyTls : IDisposable
             KeyProtection = new(settings.KeyPasswordFile),
             TrustedCaFile = settings.Discovery.TrustedCaFile,
         };
-        _members = Load(
+        _members = TransportPolicies.LoadOne(
             towardsMembers, log, ("--client-cert-file", "--cert"), ("--client-key-file", "--key"), ("--trusted-ca-file", "--cacert"));
         MembersUseTls = settings.SkipsTlsVerification || settings.Cert.Length + settings.Key.Length + settings.Discovery.TrustedCaFile.Length > 0;
         Options = _members.ClientOptions();
@@ -51,20 +51,6 @@ internal sealed class GrpcProxyTls : IDisposable
     {
         Clients.Dispose();
         _members.Dispose();
-    }
-
-    /// <param name="names">Flags of a member, which the policy's messages name, and what they are called here.</param>
-    private static TlsPolicy Load(TlsSettings settings, Logger log, params (string Member, string Here)[] names)
-    {
-        try
-        {
-            return TransportPolicies.LoadOne(settings, log);
-        }
-        catch (BootException refused)
-        {
-            string cure = names.Aggregate(refused.Cure, static (text, name) => text.Replace(name.Member, name.Here, StringComparison.Ordinal));
-            throw new BootException(refused.Message, cure, cause: refused);
-        }
     }
 
     private static TlsSettings ClientSide(GrpcProxySettings settings, Logger log)

@@ -89,7 +89,8 @@ internal sealed class TransportPolicies : IDisposable
 
     /// <summary>Makes a single policy, for a server that has no peers.</summary>
     /// <exception cref="BootException">The settings or the files cannot work; it has the cure.</exception>
-    public static TlsPolicy LoadOne(TlsSettings settings, Logger log)
+    /// <param name="names">Flags of a member, which the policy's messages name, and what the caller's are called.</param>
+    public static TlsPolicy LoadOne(TlsSettings settings, Logger log, params (string Member, string Here)[] names)
     {
         try
         {
@@ -97,7 +98,8 @@ internal sealed class TransportPolicies : IDisposable
         }
         catch (TlsConfigException refused)
         {
-            throw new BootException(refused.Message, refused.Cure, cause: refused);
+            string fix = names.Aggregate(refused.Cure, static (text, one) => text.Replace(one.Member, one.Here, StringComparison.Ordinal));
+            throw new BootException(refused.Message, fix, cause: refused);
         }
     }
 

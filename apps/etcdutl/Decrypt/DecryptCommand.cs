@@ -40,7 +40,7 @@ internal static class DecryptCommand
     private static void DecryptMember(Invocation invocation, string data, MemberFolders folders)
     {
         string auditKey = AuditLog.SigningKeyPath(new AuditOptions(), Path.Combine(data, "audit"));
-        if (File.Exists(auditKey) && KeyProtection.IsSealed(File.ReadAllBytes(auditKey)))
+        if (KeyProtection.IsSealedFile(auditKey))
         {
             throw new OfflineException(
                 $"{auditKey} is sealed, so the member would not start without its encryption key",

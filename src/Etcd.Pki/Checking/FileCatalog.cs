@@ -38,6 +38,9 @@ internal sealed class FileCatalog
 
     public List<KeyFile> Keys { get; } = [];
 
+    /// <summary>The paths of the keys that only their member can read.</summary>
+    public List<string> SealedKeys { get; } = [];
+
     private static IEnumerable<string> FilesIn(string folder) =>
         Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
             .Where(static file => Path.GetExtension(file) is ".pem" or ".crt" or ".key" or ".cer" or ".p8")
@@ -68,6 +71,8 @@ internal sealed class FileCatalog
             ReadCertificates(path, text);
         if (blocks.Any(static block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal)))
             ReadKey(path, text);
+        if (KeyProtection.IsSealed(text))
+            SealedKeys.Add(path);
     }
 
     private void ReadCertificates(string path, string text)

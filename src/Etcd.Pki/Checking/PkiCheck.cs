@@ -70,8 +70,14 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
         foreach (LeafFile leaf in catalog.Leaves.Where(leaf => catalog.Keys.Count > 0 && !catalog.Keys.Any(key => Fits(key.Key, leaf.Certificate))))
         {
             bool isToldAlready = findings.Any(finding => finding.Text.Contains(leaf.Path, StringComparison.Ordinal));
-            if (!isToldAlready)
+            if (!isToldAlready && !catalog.SealedKeys.Contains(Cures.KeyPathOf(leaf.Path)))
                 findings.Add(new Finding(FindingLevel.Warning, leaf.Path, "came without its key, so the pair was not checked", $"name {Cures.KeyPathOf(leaf.Path)} too"));
+        }
+        if (catalog.SealedKeys.Count > 0)
+        {
+            findings.Add(new Finding(
+                FindingLevel.Warning, string.Join(", ", catalog.SealedKeys), "cannot be checked here: only its member opens a sealed key",
+                "etcd check"));
         }
     }
 

@@ -26,7 +26,7 @@ internal static class WayBack
             member.Report(run, isChanged: false, isManaged: options.CaDir.Length > 0);
             return;
         }
-        bool isSealed = File.Exists(options.PeerTls.KeyFile) && KeyProtection.IsSealed(File.ReadAllBytes(options.PeerTls.KeyFile));
+        bool isSealed = KeyProtection.IsSealedFile(options.PeerTls.KeyFile);
         if (isSealed || options.SealsKeys == true)
         {
             throw new BootException(

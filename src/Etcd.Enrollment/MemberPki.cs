@@ -18,11 +18,17 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
     /// <summary>Of the present run, from <see cref="StartRenewing"/> on.</summary>
     private CertificateKeeper? _keeper;
 
+    /// <summary>Of the present run; null unless it seals its keys.</summary>
+    private MemberKeyFiles? _sealed;
+
     /// <inheritdoc cref="AdmissionOptions.ReadSettings"/>
     public Func<ClusterSettings> ReadSharedSettings { get; init; } = static () => new();
 
     /// <summary>The keys of the audit log and of tokens, as far as the member may seal them.</summary>
     public IReadOnlyList<string> OtherKeyFiles { get; init; } = [];
+
+    /// <summary>Further flags for the <c>etcd join</c> that an invitation prints.</summary>
+    public string JoinFlags { get; init; } = "";
 
     /// <summary>Null without a folder for root, and on a simulated disk.</summary>
     public RootKeyLink? RootLink { get; init; }
@@ -40,18 +46,20 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
         CheckFolder(files, CaDirectory);
         CertificateKeeper keeper = _keeper = new CertificateKeeper(CaDirectory, Certificates, Lifetime, Clock, Log.For("pki"));
         keeper.Start(run.Lifetime, run.Jobs);
+        _sealed = Certificates.Files.Protection.Seals ? new MemberKeyFiles(this) : null;
         return options with
         {
             Archive = options.Archive with { Setup = new SetupSource(keeper, ReadSharedSettings).Describe },
             FindCertificateFailure = () => keeper.Failure?.ToString(),
-            ResealKeys = Certificates.Files.Protection.Seals ? new MemberKeyFiles(this).Reseal : null,
+            ResealKeys = _sealed is null ? null : _sealed.Reseal,
         };
     }
 
     /// <summary>Creates the services for the ports of a member that runs.</summary>
     public ManagedServices Attach(MemberRun run)
     {
-        var inviter = new Inviter(run.Member, CaDirectory, Clock) { Files = Certificates.Files };
+        _sealed?.Declare(run.Member.Health);
+        var inviter = new Inviter(run.Member, CaDirectory, Clock) { Files = Certificates.Files, JoinFlags = JoinFlags };
         var admission = new AdmissionOptions(CaDirectory, Lifetime, run.Options.MaxLearners)
         {
             Files = Certificates.Files,

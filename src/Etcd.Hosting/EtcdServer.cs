@@ -10,7 +10,6 @@ using Etcd.Hosting.Listening;
 using Etcd.Hosting.Pods;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
-using Etcd.Settings;
 
 namespace Etcd.Hosting;
 
@@ -88,7 +87,7 @@ public sealed class EtcdServer : IRunningServer
 
     private async Task<RunOutcome> RunMemberAsync(IDeployment? deployment)
     {
-        ServiceVariables.Export(_options.Variables);
+        MemberVariables.Load(_options);
         ObjectStores.SharesProcess = !_options.OwnsProcess;
         await using var server = new Lifetime();
         EncryptionSetup.AddSeal(_options, _log);

@@ -47,8 +47,18 @@ internal static class KeyFlag
     }
 
     /// <inheritdoc cref="Read" path="/param"/>
-    public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) =>
-        new(name => SystemdCredential.NameIn(name) is { } credential && terminal.IsConsole
-            ? ServiceCredentials.FindPath(credential)
-            : terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name));
+    public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) => new(name =>
+    {
+        try
+        {
+            Func<string, string?> find = terminal.IsConsole ? ServiceCredentials.FindPath : static _ => null;
+            string? value = terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name);
+            return SystemdCredential.NameIn(name) is { } credential ? find(credential) : CredentialVariables.Resolve(name, value, find);
+        }
+        catch (SettingsException failure)
+        {
+            string instead = ServiceVariables.Has(name) ? $"export {name}" : "give --encryption-key your copy of the key";
+            throw new KeyException(KeyError.Invalid, failure.Message, $"run this as root on the member's machine, or {instead}", failure);
+        }
+    });
 }

@@ -33,7 +33,20 @@ internal static class LocalMember
     /// <summary>The caller's own variables win.</summary>
     public static void UseVariables(IEnumerable<KeyValuePair<string, string>>? variables, Terminal terminal)
     {
-        if (terminal.IsConsole)
-            ServiceVariables.Export(variables ?? []);
+        if (!terminal.IsConsole)
+            return;
+        ServiceVariables.Export(variables ?? []);
+        foreach (string name in CredentialVariables.Names)
+        {
+            try
+            {
+                CredentialVariables.Load(name, ServiceCredentials.FindPath);
+            }
+            catch (SettingsException failure)
+            {
+                // A restore from a file must work after the TPM is lost.
+                terminal.Error.WriteLine($"warning: {failure.Message}; if this command needs {name}, export it with the rest of its login");
+            }
+        }
     }
 }

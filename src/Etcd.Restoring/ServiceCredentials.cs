@@ -1,36 +1,30 @@
 using System.Collections.Concurrent;
-using System.IO.Pipes;
-using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Settings;
 using Microsoft.Win32.SafeHandles;
 
 namespace Etcd.Restoring;
 
-/// <summary>Gives root's commands the credentials of the etcd service, without writing them to a file.</summary>
+/// <summary>Gives root's commands the credentials of the etcd service, without writing them to a disk.</summary>
 internal static class ServiceCredentials
 {
-    /// <summary>A pipe's path works only while its handle is open.</summary>
-    private static readonly ConcurrentBag<SafePipeHandle> s_pipes = [];
+    /// <summary>Files in memory, by the credential's name. The path of each works only while it is open.</summary>
+    private static readonly ConcurrentDictionary<string, SafeFileHandle> s_copies = new(StringComparer.Ordinal);
 
-    /// <returns>A path from which the credential can be read once; null if the service has none of that name.</returns>
-    /// <exception cref="KeyException">It cannot be decrypted.</exception>
+    /// <summary>Lets this process read a credential that the service does not have yet.</summary>
+    public static void Offer(string name, byte[] content) => s_copies[name] = MemoryFiles.CreateUnnamed(content);
+
+    /// <returns>Null if the service has no credential of that name.</returns>
+    /// <exception cref="SettingsException">It cannot be decrypted.</exception>
     public static string? FindPath(string name)
     {
-        UnitCredential? credential = ServiceUnit.FindCredential(ServerLaunch.UsualUnit, name);
-        if (credential is not { IsEncrypted: true })
-            return credential?.Path;
-        try
+        if (!s_copies.ContainsKey(name))
         {
-            using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
-            s_pipes.Add(pipe.ClientSafePipeHandle);
-            pipe.Write(credential.Decrypt());
-            return $"/proc/self/fd/{pipe.GetClientHandleAsString()}";
+            UnitCredential? credential = ServiceUnit.FindCredential(ServerLaunch.UsualUnit, name);
+            if (credential is not { IsEncrypted: true })
+                return credential?.Path;
+            Offer(name, credential.Decrypt());
         }
-        catch (SettingsException failure)
-        {
-            throw new KeyException(
-                KeyError.Invalid, $"cannot decrypt {credential.Path}: {failure.Message}",
-                "run this as root on the machine that made it, or give --encryption-key your copy of the key", failure);
-        }
+        return $"/proc/self/fd/{s_copies[name].DangerousGetHandle()}";
     }
 }

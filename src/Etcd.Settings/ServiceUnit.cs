@@ -62,20 +62,23 @@ public sealed partial record ServiceUnit(
         };
     }
 
-    /// <summary>It reads no environment file, because the service's own user may not.</summary>
     /// <returns>Null if the unit cannot be read, or loads no such credential.</returns>
-    public static UnitCredential? FindCredential(string unit, string name)
+    public static UnitCredential? FindCredential(string unit, string name) =>
+        ListCredentials(unit).LastOrDefault(each => each.Name == name);
+
+    /// <summary>It reads no environment file, because the service's own user may not.</summary>
+    /// <returns>None if the unit cannot be read.</returns>
+    public static IEnumerable<UnitCredential> ListCredentials(string unit)
     {
         try
         {
             Dictionary<string, List<string>> settings = Find(unit, Folders) is { } path ? ReadWithDropIns(path, Folders) : [];
             return UnitCredential.Parse(settings.GetValueOrDefault("LoadCredential", []), isEncrypted: false)
-                .Concat(UnitCredential.Parse(settings.GetValueOrDefault("LoadCredentialEncrypted", []), isEncrypted: true))
-                .LastOrDefault(each => each.Name == name);
+                .Concat(UnitCredential.Parse(settings.GetValueOrDefault("LoadCredentialEncrypted", []), isEncrypted: true));
         }
         catch (Exception unreadable) when (unreadable is SettingsException or IOException or UnauthorizedAccessException)
         {
-            return null;
+            return [];
         }
     }
 

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Files;
+
 namespace Etcd.Settings;
 
 /// <summary>The variables with which a member reaches its bucket and its Vault.</summary>
@@ -10,6 +12,20 @@ public static class ServiceVariables
     public static IEnumerable<string> Addresses => OutsideService.All.SelectMany(static service => service.Addresses);
 
     public static IEnumerable<string> Paths => OutsideService.All.SelectMany(static service => service.Paths);
+
+    public static IEnumerable<string> Secrets => OutsideService.All.SelectMany(static service => service.Login).Where(IsSecret);
+
+    /// <summary>Those that a settings file has in plain text, also in lines that are commented out.</summary>
+    public static IEnumerable<string> FindSecretsIn(string text) =>
+        from line in text.Split('\n')
+        let parts = line.Split(['=', ':'], 2, StringSplitOptions.TrimEntries)
+        let name = parts[0].Split(' ', '\t', '#', ';')[^1]
+        where parts.Length == 2 && IsPlainSecret(name, parts[1].Trim('"', '\''))
+        select name;
+
+    /// <summary>False for a secret whose value only names a credential.</summary>
+    public static bool IsPlainSecret(string name, string value) =>
+        IsSecret(name) && value.Length > 0 && SystemdCredential.NameIn(value) is null;
 
     public static bool Has(string name) => OutsideService.Of(name) is not null;
 

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
 
@@ -9,6 +10,15 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
     /// <summary>The ids with which an encrypted credential begins, by what decrypts it.</summary>
     private const string TpmId = "0c7cc07b117645919c4b0bea08bc20fe", HostAndTpmId = "93a894094874449090caf2fc93cab553",
         HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
+
+    /// <summary>Those of the unit that runs this process. systemd names their folder after it.</summary>
+    public static IEnumerable<UnitCredential> ListOwn() =>
+        Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable) is [_, ..] folder
+            ? ServiceUnit.ListCredentials(System.IO.Path.GetFileName(folder))
+            : [];
+
+    /// <returns>Null if the unit of this process has none of that name.</returns>
+    public static UnitCredential? FindOwn(string name) => ListOwn().LastOrDefault(each => each.Name == name);
 
     /// <summary>Whether only this machine's TPM decrypts it; null if the file is unreadable or of an unknown kind.</summary>
     public bool? NeedsTpm()
@@ -30,7 +40,30 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
 
     /// <summary>Needs root.</summary>
     /// <exception cref="SettingsException">systemd cannot decrypt it.</exception>
-    public byte[] Decrypt() => RunTool([], "decrypt", Path, "-");
+    public byte[] Decrypt()
+    {
+        try
+        {
+            return RunTool([], "decrypt", Path, "-");
+        }
+        catch (SettingsException failure)
+        {
+            throw new SettingsException($"cannot decrypt {Path}: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Whether this machine can decrypt it, and it has that content.</summary>
+    public bool Holds(byte[] plain)
+    {
+        try
+        {
+            return File.Exists(Path) && Decrypt().AsSpan().SequenceEqual(plain);
+        }
+        catch (SettingsException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Makes the content of an encrypted credential that needs both the TPM and root's rights on this machine.</summary>
     /// <exception cref="SettingsException">The machine has no usable TPM.</exception>

@@ -81,34 +81,9 @@ public sealed class ServiceTests
         only_its_key_passes; kill $member; wait; only_its_key_passes
         """);
 
-    /// <remarks>No systemd runs here, so the script gives the member its credential.</remarks>
-    [Fact]
-    public void Init_WithATpm_LeavesNothingForAThief_AndDoctorFindsWhatIsAdded() => Run($$"""
-        openssl rand -hex 16 >/etc/machine-id; openssl rand -hex 32 >key; mkdir tpm
-        # As the kernel's resource manager does, this closes the sessions that the last program has left open.
-        printf '#!/bin/sh\ntpm2 flushcontext -l -T $SYSTEMD_TPM2_DEVICE; exec /bin/systemd-creds "$@"' >wrapper
-        install wrapper /usr/sbin/systemd-creds
-        export SYSTEMD_TPM2_DEVICE=swtpm:host=127.0.0.1 SYSTEMD_CREDENTIAL_SECRET=/etc/host.secret
-        bound() { /given/etcd init --name a --address 127.0.0.1 --seal-keys --tpm --encryption-key file:key "$@"; }
-        fails bound; says 'cannot bind the key'; test ! -e /etc/etcd/ssl
-        {{RealTool.Require("swtpm", "swtpm")}} socket --tpm2 --tpmstate dir=/run/tpm --flags not-need-init,startup-clear --daemon \
-          --server type=tcp,port=2321,bindaddr=127.0.0.1 --ctrl type=tcp,port=2322,bindaddr=127.0.0.1
-        bound; fails grep -re 'PRIVATE KEY' -e $(cat key) /etc/etcd
-        mv key copy; bound --if-needed >said; says Unchanged
-        own=/run/credentials/etcd.service; cred=/etc/etcd/encryption-key.cred; mkdir -p $own
-        systemd-creds decrypt --name=encryption-key $cred $own/encryption-key
-        chown -R etcd $own; (set -a; . $conf; export CREDENTIALS_DIRECTORY=$own HOME=/var/lib/etcd
-          exec setpriv --reuid etcd --regid etcd --clear-groups /given/etcd 2>log) & member=$!
-        until grep -q 'ready to serve' log; do kill -0 $member; sleep 0.1; done
-        . /etc/etcd/etcdctl.env; /given/etcdctl encryption status --wait
-        thief() { /given/etcdctl doctor --security >said || true; says "$1"; }
-        thief 'no usable key, PIN\|cannot judge the swap space$'
-        cp copy /etc/etcd/left.key; thief 'could use other keys (/etc/etcd/left.key)'
-        systemd-creds encrypt --with-key=host --name=encryption-key copy $cred; chmod 644 $cred
-        thief "could decrypt the data .*($cred)"
-        """);
-
-    private static void Run(string script) => ScratchMachine.Run(Path.GetDirectoryName(OurProgram.Native("etcd"))!, $$"""
+    internal static void Run(string script, params string[] tools) => ScratchMachine.Run(
+        Path.GetDirectoryName(OurProgram.Native("etcd"))!,
+        $$"""
         cat >/lib/systemd/system/etcd.service <<'END'
         {{File.ReadAllText(Path.Combine(Golden.Root, "../../packaging/etcd.service"))}}
         END
@@ -118,5 +93,6 @@ public sealed class ServiceTests
         fails() { if "$@" >said 2>&1; then cat said; exit 1; fi; }
         says() { grep -- "$1" said || { echo "no $1 in"; cat said; exit 1; }; }
         {{script}}
-        """);
+        """,
+        tools);
 }

@@ -10,8 +10,10 @@ public static class ScratchMachine
         mount -t proc proc root/proc; mount -t tmpfs run root/run; mount -t tmpfs dev root/dev
         for name in null urandom; do touch root/dev/$name; mount --bind /dev/$name root/dev/$name; done
         mkdir -m 1777 root/dev/shm; mkdir root/given; mount --bind -o ro "$1" root/given
+        dotnet=$2; shift 2
+        for tool; do touch "root/usr/bin/${tool##*/}"; mount --bind -o ro "$tool" "root/usr/bin/${tool##*/}"; done
         ip link set lo up
-        exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DOTNET_ROOT="$2" chroot root sh -ec "$script"
+        exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DOTNET_ROOT="$dotnet" chroot root sh -ec "$script"
         """;
 
     private const string Clear = """
@@ -27,8 +29,9 @@ public static class ScratchMachine
 
     /// <summary>Runs a script there as root. It must succeed.</summary>
     /// <param name="given">A folder that it finds in <c>/given</c>.</param>
+    /// <param name="tools">Programs that it finds in its path.</param>
     /// <returns>Its output and its errors.</returns>
-    public static string Run(string given, string script)
+    public static string Run(string given, string script, params string[] tools)
     {
         RealTool.RequireRoot();
         RealTool.Require("ip", "iproute2");
@@ -36,7 +39,7 @@ public static class ScratchMachine
         string dotnet = Path.GetFullPath("../../..", System.Runtime.InteropServices.RuntimeEnvironment.GetRuntimeDirectory());
         return RealTool.Run(
             RealTool.Require("unshare", "util-linux"),
-            ["--mount", "--net", "--pid", "--kill-child", "sh", "-ec", Enter, "sh", folder.Path, Clear + script, given, dotnet],
+            ["--mount", "--net", "--pid", "--kill-child", "sh", "-ec", Enter, "sh", folder.Path, Clear + script, given, dotnet, .. tools],
             limit: TimeSpan.FromMinutes(3)).Succeeded().Output;
     }
 }

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Hosting.Configuration;
-using Etcd.Restoring;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 using CommandLine = Etcd.Hosting.Configuration.CommandLine;
@@ -48,7 +47,15 @@ internal static class CheckCommand
         CheckReport report = new CheckReport().WithWarnings(parsed.Warnings);
         if (parsed.Failure is { } mistake)
             return report.WithProblems(new BootException(mistake, "correct the settings"));
-        LocalMember.UseVariables(parsed.Options.Variables, run.Terminal);
+        try
+        {
+            if (run.Terminal.IsConsole)
+                MemberVariables.Load(parsed.Options);
+        }
+        catch (BootException problem)
+        {
+            return report.WithProblems(problem);
+        }
         return await StartCheck.RunAsync(parsed.Options, report, run.Interrupted);
     }
 

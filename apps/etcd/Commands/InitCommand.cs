@@ -65,7 +65,7 @@ internal static class InitCommand
             throw new UsageException("--from keeps the backup's CAs; to change them, run etcdctl pki rotate --ca-request afterwards");
         var cas = new NewCas(folder, company);
         setup.CheckNoSettings(record, "etcd init");
-        setup.Tpm?.Bind();
+        setup.Tpm?.BindKey();
         // Random, so that two clusters from the same backup differ even at the same address.
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
         _ = PeerUrls.TryNormalize([folder.PeerUrl], out IReadOnlyList<string>? urls, out _);

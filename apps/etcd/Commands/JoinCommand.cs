@@ -77,7 +77,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         if (record is null or { Stage: MemberStage.Preparing } || !Folder.HasCaOf(invitation) || !Folder.Settings.Has("name", plan.Name))
             _setup.CheckNoSettings(record, "etcd join");
         _setup.CheckNoData();
-        _setup.Tpm?.Bind();
+        _setup.Tpm?.BindKey();
         JoinResponse? welcome = null;
         if (record is { Stage: MemberStage.Joining } && record.Id == invitation.MemberId)
             Repeat();
@@ -105,9 +105,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
     {
         try
         {
-            IReadOnlyDictionary<string, string> settings = Folder.Settings.Values;
-            using Keyring keys = KeyFlag.Open(run.Terminal, settings.GetValueOrDefault(SharedSettings.Key, ""), memberVariables: settings);
-            keys.Open(wrapped.Span, "the cluster's data", run.Interrupted);
+            OpenClusterKey(wrapped);
             return null;
         }
         catch (KeyException failure)
@@ -122,17 +120,24 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
     {
         try
         {
-            if (Folder.OpenFiles().Protection.Seal is KeySeal { IsOn: true } seal && !welcome.WrappedKey.IsEmpty)
-                seal.Keys.Open(welcome.WrappedKey.Span, "the cluster's data", run.Interrupted);
+            if (Folder.OpenFiles().Protection.Seals && !welcome.WrappedKey.IsEmpty)
+                OpenClusterKey(welcome.WrappedKey);
         }
         catch (KeyException failure)
         {
-            string fix = Folder.Settings.Has(SharedSettings.Key, TpmKey.Source)
+            string fix = Folder.Settings.Has(SharedSettings.Key, TpmSecrets.KeySource)
                 ? "give it the cluster's key: --tpm --encryption-key file:PATH"
                 : failure.Fix;
             throw new JoinException(
                 $"cannot seal the new member's keys: {failure.Message}", $"{fix}; then repeat this command with the same token");
         }
+    }
+
+    private void OpenClusterKey(ByteString wrapped)
+    {
+        IReadOnlyDictionary<string, string> settings = Folder.Settings.Values;
+        using Keyring keys = KeyFlag.Open(run.Terminal, settings.GetValueOrDefault(SharedSettings.Key, ""), memberVariables: settings);
+        keys.Open(wrapped.Span, "the cluster's data", run.Interrupted);
     }
 
     /// <summary>A rejection leaves the folder as it was.</summary>

@@ -4,9 +4,13 @@ using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation;
+using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Pem;
 
 namespace Etcd.App.Commands;
 
@@ -44,6 +48,8 @@ internal sealed class MemberFolder
 
     /// <summary>Empty unless the settings give the write-ahead log a folder of its own.</summary>
     public string WalDirectory => Settings.Values.GetValueOrDefault("wal-dir", "");
+
+    public bool SealsKeys => Settings.Has(SharedSettings.SealKeys, "true");
 
     public bool HasLog => LogFiles.Any();
 
@@ -98,7 +104,15 @@ internal sealed class MemberFolder
     public ClusterAuthority ReadCas() => AuthorityFolder.Read(Layout.AuthorityFolder, OpenFiles());
 
     /// <summary>Whether the token is from a cluster with the CAs in this folder.</summary>
-    public bool HasCaOf(Invitation invitation) => ReadCas().Trusted.Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
+    /// <remarks>The public file comes first, because the key that opens the sealed CAs may be lost.</remarks>
+    public bool HasCaOf(Invitation invitation)
+    {
+        string trusted = File.Exists(Layout.PeerTrustFile(Here)) ? InputFile.ReadText(Layout.PeerTrustFile(Here)) : "";
+        return (PemBlock.ReadAll(trusted).Count > 0 && CertificateReader.ReadAll(trusted).Select(Ca.PinOf).Any(IsPinned))
+            || ReadCas().Trusted.Any(set => IsPinned(set.Peer.Pin));
+
+        bool IsPinned(byte[] pin) => pin.AsSpan().SequenceEqual(invitation.Pin);
+    }
 
     /// <summary>By flag: who and where the member is, and what else the command was told.</summary>
     public Dictionary<string, string> OwnSettings()

@@ -24,7 +24,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     public static MemberRecord Preparing { get; } = new(MemberStage.Preparing, 0, []);
 
     /// <summary>Null without <c>--tpm</c>.</summary>
-    public TpmKey? Tpm { get; } = TpmKey.TakeFrom(plan, run);
+    public TpmSecrets? Tpm { get; } = TpmSecrets.TakeFrom(plan, run);
 
     public MemberFolder Folder { get; } = new(plan, run.Terminal);
 
@@ -114,7 +114,8 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     {
         foreach (SettingsFile file in Folder.AllSettings)
         {
-            change(new SettingsMerge(file, Folder, run));
+            change(new SettingsMerge(file, Folder, Tpm, run));
+            Tpm?.Save();
             file.Save();
         }
     }

@@ -38,7 +38,7 @@ internal static class PlanFlags
         KeyFlag(SharedSettings.RecoveryKey, "file:PATH of an RSA public key whose private key can decrypt everything"),
     ];
 
-    public static Flag[] OfJoin(MemberPlan plan) => [.. s_common.Select(flag => flag.Create(plan)), TpmKey.NewFlag(), IfNeededFlag()];
+    public static Flag[] OfJoin(MemberPlan plan) => [.. s_common.Select(flag => flag.Create(plan)), TpmSecrets.NewFlag(), IfNeededFlag()];
 
     public static Flag[] OfInit(MemberPlan plan) => [.. OfJoin(plan), .. s_initOnly.Select(flag => flag.Create(plan))];
 

@@ -9,11 +9,11 @@ namespace Etcd.App.Commands;
 /// variables that the service lacks.</summary>
 internal static class ServiceTrial
 {
-    private const string SystemdRun = "/usr/bin/systemd-run";
+    private const string SystemdRun = "/usr/bin/systemd-run", Credentials = "credentials";
 
     /// <summary>The exit codes with which systemd says that it could not set up that part of a unit (systemd.exec(5)).</summary>
     private static readonly Dictionary<int, string> s_setupFailures =
-        new() { [218] = "capabilities", [226] = "sandbox", [243] = "credentials" };
+        new() { [218] = "capabilities", [226] = "sandbox", [243] = Credentials };
 
     /// <exception cref="SettingsException">The process has reported nothing.</exception>
     public static async Task<CheckReport> RunAsync(ServerLaunch service, CancellationToken cancellationToken)
@@ -46,8 +46,29 @@ internal static class ServiceTrial
         (string output, int exitCode) = await RunAsync(start, cancellationToken);
         if (!s_setupFailures.TryGetValue(exitCode, out string? part))
             return output.Length > 0 ? CheckReport.Parse(output) : null;
+        if (part == Credentials && FindBrokenCredentials(unit) is [_, ..] broken)
+            return new CheckReport().WithProblems(broken);
         return new CheckReport().WithProblems(new BootException(
             $"systemd cannot set up the {part} of {unit.Name}", $"correct what its log names: journalctl --unit={name}"));
+    }
+
+    /// <summary>systemd's own log does not say which one it cannot decrypt.</summary>
+    private static List<BootException> FindBrokenCredentials(ServiceUnit unit)
+    {
+        List<BootException> broken = [];
+        foreach (UnitCredential credential in ServiceUnit.ListCredentials(unit.Name).Where(static each => each.IsEncrypted))
+        {
+            try
+            {
+                credential.Decrypt();
+            }
+            catch (SettingsException failure)
+            {
+                broken.Add(new(failure.Message, "put your copy of that secret into /run/secret, and run: systemd-creds encrypt "
+                    + $"--with-key=host+tpm2 --name={credential.Name} /run/secret {credential.Path} && chmod 644 {credential.Path}"));
+            }
+        }
+        return broken;
     }
 
     private static async Task<(string Output, int ExitCode)> RunAsync(ProcessStartInfo start, CancellationToken cancellationToken)

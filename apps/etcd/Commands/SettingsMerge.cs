@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
@@ -11,7 +12,7 @@ namespace Etcd.App.Commands;
 
 /// <summary>Adds a member's settings to its file. What the command was told replaces what the file has; that counts before the cluster's
 /// settings, and those before the defaults.</summary>
-internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, CommandRun run)
+internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmSecrets? tpm, CommandRun run)
 {
     private const string VaultToken = "VAULT_TOKEN", SessionToken = "AWS_SESSION_TOKEN";
 
@@ -44,6 +45,8 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
             }
         }
         AddVariablesOfShell();
+        BindSecretsOfShell();
+        WarnOfPlainSecrets();
         foreach ((string name, string value) in cluster.Variables.Where(each => IsNeeded(each.Key) && !file.Values.ContainsKey(each.Key)))
             file.Set(name, value);
     }
@@ -75,14 +78,40 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
         ];
         foreach (string name in names)
         {
-            if (shell.GetValueOrDefault(name) is { Length: > 0 } value
-                && Offer(name, ServiceVariables.Paths.Contains(name) ? Path.GetFullPath(value) : value, "this shell's"))
-            {
+            if (shell.GetValueOrDefault(name) is { Length: > 0 } value && Offer(name, ToStored(name, value), "this shell's"))
                 copied.Add(name);
-            }
         }
         if (copied.Count > 0)
             run.Note($"note: {file.Path} gets {string.Join(", ", copied)} from this shell");
+    }
+
+    private string ToStored(string variable, string value) => SystemdCredential.NameIn(value) is not null ? value
+        : tpm is not null && TpmSecrets.CanBind(variable) ? TpmSecrets.ReferenceTo(variable)
+        : ServiceVariables.Paths.Contains(variable) ? Path.GetFullPath(value)
+        : value;
+
+    /// <summary>It also binds those that the file already had, because the TPM may have been cleared since.</summary>
+    private void BindSecretsOfShell()
+    {
+        Dictionary<string, string> shell = run.Terminal.Environment
+            .Where(static each => each.Value.Length > 0 && SystemdCredential.NameIn(each.Value) is null).ToDictionary();
+        bool IsStored(string name) => !shell.TryGetValue(name, out string? value) || file.Has(name, ToStored(name, value));
+        foreach (string name in shell.Keys.Where(TpmSecrets.CanBind).Where(IsStored))
+        {
+            // The secret of another login would not fit the stored key id.
+            if (OutsideService.Of(name)!.Login.All(IsStored))
+                tpm?.BindVariable(name, shell[name]);
+        }
+    }
+
+    private void WarnOfPlainSecrets()
+    {
+        string[] plain = [.. file.Values.Keys.Where(name => ServiceVariables.IsPlainSecret(name, file.Values[name]))];
+        if (plain.Length > 0 && (tpm is not null || folder.SealsKeys))
+        {
+            run.Note($"warning: {file.Path} has {string.Join(", ", plain)} in plain text, so a thief of this disk could use it; "
+                + "bind a new one to the TPM (docs/secure/sealed-keys.md#the-tpm)");
+        }
     }
 
     private bool IsNeeded(string variable)

@@ -16,6 +16,7 @@ using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
 using Etcd.Server.Encrypting;
+using Etcd.Server.Tokens;
 using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
@@ -76,7 +77,8 @@ internal static class StartCheck
         await key.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!key.IsCompletedSuccessfully && options.SealsKeys is not null)
             return;
-        StartFiles.CheckFiles(options, peersShareFiles: false, log);
+        StartFiles.CheckFiles(options, peersShareFiles: false);
+        TokenSetting.Check(options.AuthToken, options.KeyProtection, log);
         if (KeeperSetup.PkiOf(options, Logger.None) is { } pki)
             await AuthorityFolder.ReadAsync(pki.CaDirectory, pki.Certificates.Files);
     }

@@ -49,7 +49,7 @@ internal static class UnitCheck
         from path in service.Unit!.EnvironmentFiles.Except([FindConfigFile(service) ?? ""])
         where !OperatingSystem.IsWindows() && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
             && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.OtherExecute)
-        from name in new SettingsFile(path, isYaml: false, isOfUnit: true).Values.Keys.Where(ServiceVariables.IsSecret).Take(1)
+        from name in ServiceVariables.FindSecretsIn(EnvironmentFile.ReadText(path)).Take(1)
         select $"every user can read {name} in {path}; run: chmod o-r {path}";
 
     private static IEnumerable<BootException> FindClosedPaths(ServerLaunch service, UnitSandbox sandbox)

@@ -73,8 +73,8 @@ internal static class InviteCommands
 
     /// <param name="hasStarted">If it has not, it has the keys only if <c>etcd join</c> added it and ran to its end.</param>
     public static void WarnOfKeys(Invocation invocation, bool hasStarted) => invocation.Terminal.Error.WriteLine(hasStarted
-        ? "The removed member's disk has the keys of the CAs. If somebody else may have that disk, replace the CAs. "
-            + "Every client then needs a new certificate: etcdctl pki rotate --stolen"
+        ? "The removed member's disk has the keys of the CAs. If somebody else may have that disk, replace the CAs, unless those keys are "
+            + "sealed under a key that stayed safe. Every client then needs a new certificate: etcdctl pki rotate --stolen"
         : "The removed member never started. If `etcd join` was run for it, delete the ca folder that the command wrote on that machine.");
 
     private static Flag TtlFlag() => Flag.Duration(Ttl, TimeSpan.FromMinutes(15), "How long the token can be used, at most 24h");
@@ -288,6 +288,11 @@ internal static class InviteCommands
             if (!isRemoved)
                 invocation.Terminal.Out.WriteLine($"{name} ({old.ID:x}) is down. The join will remove it and take its place.");
             flags = FlagsOf(old) ?? flags;
+        }
+        if (response.JoinFlags.Length > 0)
+        {
+            flags += $" {response.JoinFlags}";
+            invocation.Terminal.Out.WriteLine("First give the new machine the secrets for its TPM (docs/secure/sealed-keys.md).");
         }
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");

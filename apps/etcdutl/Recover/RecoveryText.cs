@@ -128,7 +128,8 @@ internal static class RecoveryText
                 : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(urls)}{remark}";
         }
         yield return own is { ManagesCertificates: true }
-            ? "The lost machines' disks have the CAs' keys. If somebody else may have those disks, replace the CAs afterwards. "
+            ? "The lost machines' disks have the CAs' keys. If somebody else may have those disks, replace the CAs afterwards, unless "
+                + "those keys are sealed under a key that stayed safe. "
                 + "Every client then needs a new certificate: etcdctl pki rotate --stolen"
             : "Promote each with `etcdctl member promote ID` before adding the next, unless --auto-promote-learners does.";
     }

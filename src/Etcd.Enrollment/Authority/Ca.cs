@@ -21,9 +21,11 @@ public sealed record Ca(string CertificatePem, string KeyPem)
         get
         {
             using X509Certificate2 certificate = ReadCertificate();
-            return SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+            return PinOf(certificate);
         }
     }
+
+    public static byte[] PinOf(X509Certificate2 certificate) => SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 
     /// <summary>As the certificates that it has issued name it.</summary>
     public string Subject

@@ -22,6 +22,9 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
 
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
+    /// <inheritdoc cref="MemberPki.JoinFlags"/>
+    internal string JoinFlags { get; init; } = "";
+
     /// <exception cref="JoinException">The name is taken or unfit, or the cluster has no quorum.</exception>
     /// <exception cref="PkiException">The CAs cannot be read.</exception>
     public async Task<InviteResponse> InviteAsync(InviteRequest request, CancellationToken cancellationToken)
@@ -41,6 +44,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         return new InviteResponse
         {
             Token = token,
+            JoinFlags = JoinFlags,
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
         };

@@ -2,6 +2,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -15,13 +16,14 @@ namespace Etcd.Enrollment.Sealing;
 /// <remarks>Each file is replaced whole, and readers take either form, so any crash leaves a member that starts.</remarks>
 internal sealed class MemberKeyFiles(MemberPki pki)
 {
-    public const string ExposureFix = "when all members seal their keys, run `etcdctl pki rotate` and `etcdctl pki retire`, then restart "
-        + "each member, which then replaces its TLS keys and root's. Replace the keys of the audit log and of tokens yourself "
-        + "(docs/secure/sealed-keys.md#end-the-old-copies)";
+    public const string ExposureFix = "when all members seal their keys, run `etcdctl pki rotate` (under a company's root, with "
+        + "--ca-request FILE) and `etcdctl pki retire`, then restart each member, which then replaces its TLS keys and root's. "
+        + "Replace the keys of the audit log and of tokens yourself (docs/secure/sealed-keys.md#end-the-old-copies)";
 
     private readonly ManagedFiles _files = pki.Certificates.Files;
     private readonly Logger _log = pki.Log.For("pki");
     private readonly Reminder _linkFailure = new(pki.Clock, TimeSpan.FromHours(1));
+    private volatile HealthProblem? _linkProblem;
 
     /// <summary>Null if <c>--seal-keys</c> is not set.</summary>
     public KeySeal? Seal => _files.Protection.Seal as KeySeal;
@@ -75,7 +77,7 @@ internal sealed class MemberKeyFiles(MemberPki pki)
         return failures.OfType<SealFailure>().FirstOrDefault();
     }
 
-    /// <summary>A failure is only logged, because the member serves without root's shell.</summary>
+    /// <summary>A failure is only reported, because the member serves without root's shell.</summary>
     public void PublishRootKey()
     {
         try
@@ -84,13 +86,22 @@ internal sealed class MemberKeyFiles(MemberPki pki)
                 pki.RootLink?.Publish(_files.ReadSecret(path));
             else
                 pki.RootLink?.Remove();
+            _linkProblem = null;
         }
         catch (Exception failure) when (failure is PkiException or IOException or UnauthorizedAccessException)
         {
+            _linkProblem = new(HealthLevel.Warning, "cannot put root's key into memory, so etcdctl.env does not work on its machine")
+            {
+                Cause = failure.Message,
+                Fix = "correct that, and restart it",
+            };
             if (_linkFailure.IsDue(""))
-                _log.Warn("cannot put root's key into memory, so etcdctl.env does not work on this machine", LogField.Error(failure));
+                _log.Warn(_linkProblem.Summary, LogField.Error(failure));
         }
     }
+
+    public void Declare(HealthChecks health) =>
+        health.Add("root-key", HealthRisk.Clients, () => _linkProblem is { } problem ? [problem] : []);
 
     private static KeyException MissingFlag(string path) => new(
         KeyError.Missing, $"{path} is sealed, and --seal-keys is not set",

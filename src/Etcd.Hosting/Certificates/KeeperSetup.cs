@@ -24,6 +24,7 @@ internal static class KeeperSetup
         return new(FolderOf(options), files, options.CertificateLifetime, TimeProvider.System, log)
         {
             ReadSharedSettings = () => SharedSettings.Read(options),
+            JoinFlags = MemberVariables.JoinFlags(options),
             OtherKeyFiles = OtherKeysOf(options),
             RootLink = files.RootPath is { } root ? new RootKeyLink(root.Key) : null,
         };

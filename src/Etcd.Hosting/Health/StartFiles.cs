@@ -15,6 +15,7 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
+using Etcd.Settings;
 using Etcd.Tls;
 
 namespace Etcd.Hosting.Health;
@@ -37,6 +38,8 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
     // Behind a proxy, or with an advertised URL that is out of date, a certificate for another name works.
     private readonly bool _hadItsPeerName = TransportPolicies.FindWrongPeerName(started, peerTls) is null;
     private readonly (ulong, ulong)?[] _folders = FoldersOf(started);
+    // The member's user cannot see the sources of all credentials.
+    private readonly UnitCredential[] _credentials = [.. UnitCredential.ListOwn().Where(static each => File.Exists(each.Path))];
     private volatile HealthProblem? _problem;
 
     private SharedRefresh Refresh => field ??= new SharedRefresh(() => _problem = FindProblem());
@@ -73,6 +76,8 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
                 next.KeyProtection = next.KeyProtection with { Seal = started.KeyProtection.Seal };
             bool hasPeers = member.Cluster.Current.Members.Count > 1;
             string? wrongPeerName = CheckFiles(next, peersShareFiles: _acceptedItself && hasPeers);
+            CheckTokenKeys(next);
+            CheckCredentials();
             if (!hasPeers)
                 return null;
             if (next.Member.ForceNewCluster)
@@ -158,7 +163,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
 
     /// <summary>Throws what a start would.</summary>
     /// <returns>Why the peer certificate covers no peer URL, which a start accepts; otherwise null.</returns>
-    public static string? CheckFiles(ServerOptions next, bool peersShareFiles, Logger? log = null)
+    public static string? CheckFiles(ServerOptions next, bool peersShareFiles)
     {
         if (next.CaDir.Length > 0)
             MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
@@ -172,18 +177,24 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             if (next.AuditPolicyFile.Length > 0)
                 PolicyFile.Read(next.AuditPolicyFile);
         }
-        CheckTokenKeys(next, log ?? Logger.None);
         return wrongPeerName;
     }
 
     private static IEnumerable<string> TokenKeysOf(ServerOptions next) =>
         MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key="));
 
-    private static void CheckTokenKeys(ServerOptions next, Logger log)
+    private static void CheckTokenKeys(ServerOptions next)
     {
         // A pipe cannot be read twice.
         if (!TokenKeysOf(next).Any(static path => FileStatus.Read(path) is { IsStream: true }))
-            TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
+            TokenSetting.Check(next.AuthToken, next.KeyProtection, Logger.None);
+    }
+
+    /// <summary>Only root can decrypt them, which <c>etcd check</c> does.</summary>
+    private void CheckCredentials()
+    {
+        if (UnitCredential.ListOwn().Intersect(_credentials).FirstOrDefault(static each => !File.Exists(each.Path)) is { } lost)
+            throw new BootException($"{lost.Path}, a credential of its unit, is missing", "put it back, and run etcd check as root");
     }
 
     /// <summary>To change the key, an operator edits this setting and restarts the member.</summary>

@@ -43,6 +43,8 @@ internal sealed class DiskSecrets(ServerOptions options)
             AddExposedKeys(new MemberKeyFiles(pki));
             AddStrayKeys(Path.GetDirectoryName(pki.CaDirectory)!, isRecursive: true);
         }
+        foreach (string file in new[] { options.ConfigFile, "/etc/default/etcd" }.Where(File.Exists).Where(IsOnDisk))
+            AddStrayFile(Path.GetFullPath(file));
         foreach (string folder in tlsKeys.Where(static path => path.Length > 0).Select(FileReplacement.FolderOf).Distinct())
             AddStrayKeys(folder, isRecursive: false);
         if (ReadText("/proc/swaps")?.Trim().Split('\n')[1..].Any(static line => !line.Contains("zram", StringComparison.Ordinal)) == true)
@@ -65,6 +67,8 @@ internal sealed class DiskSecrets(ServerOptions options)
         }
     }
 
+    private static Kind KindOf(string secret) => OutsideService.Of(secret) == OutsideService.Vault ? Kind.KeySource : Kind.BucketLogin;
+
     private static bool IsOnDisk(string path) => FileStatus.Read(path) is { IsStream: false } && !MemoryFiles.Has(path);
 
     private static bool IsProtected(string path) =>
@@ -81,10 +85,12 @@ internal sealed class DiskSecrets(ServerOptions options)
         if (IsOnDisk(awsConfig) && ReadText(awsConfig)?.Contains("aws_secret_access_key", StringComparison.OrdinalIgnoreCase) == true)
             Add(Kind.BucketLogin, awsConfig);
         // Whatever has set a variable will set it again after a reboot, so it counts as stored.
-        foreach (OutsideService service in OutsideService.All)
+        foreach (string name in ServiceVariables.Secrets.Where(static name => Variable(name).Length > 0))
         {
-            foreach (string name in service.Login.Where(static name => ServiceVariables.IsSecret(name) && Variable(name).Length > 0))
-                Add(service == OutsideService.Vault ? Kind.KeySource : Kind.BucketLogin, $"{name} in its settings");
+            if (CredentialVariables.ReferenceOf(name) is { } credential)
+                AddFiles(KindOf(name), [credential]);
+            else
+                Add(KindOf(name), $"{name} in its settings");
         }
     }
 
@@ -100,10 +106,10 @@ internal sealed class DiskSecrets(ServerOptions options)
         }
     }
 
-    /// <summary>The credential itself is in memory, in a folder with the unit's name. What counts is the file that systemd loads.</summary>
+    /// <summary>The credential itself is in memory. What counts is the file that systemd loads.</summary>
     private void AddCredential(Kind kind, string path)
     {
-        UnitCredential? source = ServiceUnit.FindCredential(Path.GetFileName(Path.GetDirectoryName(path)!), Path.GetFileName(path));
+        UnitCredential? source = UnitCredential.FindOwn(Path.GetFileName(path));
         if (source?.NeedsTpm() is not { } needsTpm)
             Add(Kind.Unknown, source?.Path ?? $"the source of {path}");
         else if (!needsTpm && !MemoryFiles.Has(source.Path))
@@ -134,7 +140,7 @@ internal sealed class DiskSecrets(ServerOptions options)
                 if (++_entries > MaxEntries)
                     throw new IOException("too many files");
                 if (!Directory.Exists(path))
-                    AddFiles(Kind.StrayKey, LooksLikeAKey(path) ? [path] : []);
+                    AddStrayFile(path);
                 else if (isRecursive)
                     AddStrayKeys(path, isRecursive);
             }
@@ -145,9 +151,22 @@ internal sealed class DiskSecrets(ServerOptions options)
         }
     }
 
-    private static bool LooksLikeAKey(string path)
+    private void AddStrayFile(string path)
     {
-        (string name, string? text) = (Path.GetFileName(path), ReadText(path));
+        string? text = ReadText(path);
+        if (LooksLikeAKey(path, text))
+            AddFiles(Kind.StrayKey, [path]);
+        else if (text is null)
+            Add(Kind.Unknown, $"{path} (the member's user cannot read it)");
+        foreach (string name in ServiceVariables.FindSecretsIn(text ?? ""))
+            Add(KindOf(name), $"{name} in {path}");
+        if (text?.Contains("pin-value=", StringComparison.Ordinal) == true)
+            Add(Kind.KeySource, $"a PIN in {path}");
+    }
+
+    private static bool LooksLikeAKey(string path, string? text)
+    {
+        string name = Path.GetFileName(path);
         return Path.GetExtension(name) is ".p8" or ".pk8" or ".p12" or ".pfx" or ".jks"
             || (text?.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ?? name.Contains(".pem", StringComparison.Ordinal))
             || (name.Contains("key", StringComparison.OrdinalIgnoreCase) && !name.Contains(".cred", StringComparison.Ordinal)

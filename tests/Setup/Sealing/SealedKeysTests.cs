@@ -99,6 +99,36 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task Join_OverFilesThatALostKeyHasSealed_ReplacesThem()
+    {
+        await _site.InitAsync("a", 1, "$KEY --seal-keys");
+        await _site.RunAsync(Join("b", 2));
+        await _site.RunAsync($"openssl rand -hex 32 >key; {As("a", "member replace b")}");
+        await _site.RunAsync(As("a", "encryption rotate"), "a: done");
+
+        await _site.RunAsync(Join("b", 2), "Start it");
+
+        await _site.StartAsync("b");
+        await RequireSealedAsync();
+    }
+
+    [Fact]
+    public async Task RootsKey_ThatCannotBePutIntoMemory_IsReportedByDoctor()
+    {
+        await _site.InitAsync("a", 1, "$KEY --seal-keys");
+        await _site.RunAsync("cp a/client/client-key.pem copy.pem; rm a/client/client-key.pem; mkdir a/client/client-key.pem");
+        await _site.RunAsync("echo \"export ETCDCTL_KEY=$PWD/copy.pem\" >>a/etcdctl.env");
+
+        await _site.RestartAsync("a");
+
+        await _site.UntilAsync(As("a", "doctor"), "cannot put root's key into memory");
+    }
+
+    [Fact]
+    public Task Check_OfATokenKeyInAPipe_ReadsIt() =>
+        _site.FailAsync("echo junk | etcd check -- --auth-token jwt,sign-method=RS256,priv-key=/dev/stdin", "PEM");
+
+    [Fact]
     public async Task LostKey_IsReplacedWhileItRuns_OrWithTheRecoveryKey_AndTheArchiveNeedsOneKey()
     {
         await _site.RunAsync("openssl genrsa -out recovery.pem 3072 && openssl pkey -in recovery.pem -pubout -out public.pem");

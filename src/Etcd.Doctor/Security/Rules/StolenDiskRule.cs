@@ -19,9 +19,10 @@ internal static class StolenDiskRule
         (Kind.TlsKey, "pose as this member", ProtectKeys),
         (Kind.AuditKey, "forge its audit log", ProtectKeys),
         (Kind.ExposedKey, "recover keys from deleted blocks",
-            "end the old copies: etcdctl pki rotate, etcdctl pki retire, a restart of each member, and new keys for audit log and tokens"),
+            "end the old copies: etcdctl pki rotate (under a company's root, with --ca-request FILE), etcdctl pki retire, "
+                + "a restart of each member, and new keys for audit log and tokens"),
         (Kind.StrayKey, "use other keys", "take the other keys off this machine"),
-        (Kind.BucketLogin, "read, change or delete the backups", "use the machine's identity for the bucket, or a file bound to a TPM"),
+        (Kind.BucketLogin, "read, change or delete the backups", "use the machine's identity for the bucket, or bind a new secret to a TPM"),
     ];
 
     public static Rule Rule { get; } = new("stolen-disk", "A stolen disk opens nothing", [], static cluster => cluster.Each(Judge));
@@ -40,7 +41,7 @@ internal static class StolenDiskRule
             return disk.Secrets.Count > 0
                 ? NotChecked($"it found no secret, but cannot judge {string.Join(", ", disk.Secrets.Select(static one => one.Place))}")
                 : Passed("its data is encrypted, and its settings and folders have no usable key, PIN, token or password; "
-                    + "it cannot see lines that are commented out, or deleted files");
+                    + "it cannot see other folders or deleted files");
         }
         return new Observation(
             disk.SealsKeys ? Outcome.Failed : Outcome.Warning,

@@ -1,0 +1,135 @@
+using System.Text;
+using Etcd.Cli;
+using Etcd.Encryption.Sources;
+using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
+using Etcd.Hosting.Configuration;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Restoring;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+
+namespace Etcd.App.Commands;
+
+/// <summary>The part of <c>etcd init</c> and <c>join</c> that <c>--tpm</c> adds: the key file and the secrets of the shell become
+/// credentials of the service, which only this machine's TPM decrypts.</summary>
+/// <param name="keyFile">Null if the key is in Vault.</param>
+internal sealed class TpmSecrets(string? keyFile, CommandRun run)
+{
+    public const string FlagName = "tpm", KeySource = $"{Scheme}%d/{KeyName}";
+
+    private const string Scheme = "file:", KeyName = "encryption-key";
+
+    /// <summary>The variables that name a file with a secret that does not change by itself.</summary>
+    private static readonly string[] s_files = ["AWS_SHARED_CREDENTIALS_FILE", "GOOGLE_APPLICATION_CREDENTIALS", "VAULT_CLIENT_KEY"];
+
+    private readonly Dictionary<UnitCredential, byte[]> _unsaved = [];
+
+    public static Flag NewFlag() => Flag.Bool(
+        FlagName, value: false, "bind the key of --encryption-key file:PATH, Vault's token and the bucket's secret to this machine's TPM");
+
+    public static bool CanBind(string variable) => ServiceVariables.IsSecret(variable) || s_files.Contains(variable);
+
+    /// <summary>The value that a bound variable has in the settings.</summary>
+    public static string ReferenceTo(string variable) => $"%d/{variable}";
+
+    /// <summary>Puts the credential in the place of the plan's first key, if that is a file.</summary>
+    /// <returns>Null without the flag.</returns>
+    /// <exception cref="UsageException">The other flags do not fit.</exception>
+    public static TpmSecrets? TakeFrom(MemberPlan plan, CommandRun run)
+    {
+        if (!run.Flags.IsOn(FlagName))
+            return null;
+        if (plan.Directory.Length > 0)
+            throw new UsageException("--tpm cannot be used with --dir: only the packaged service gets the key from systemd");
+        string[] sources = plan.Settings.GetValueOrDefault(SharedSettings.Key, "").Split(',');
+        if (sources[0].StartsWith($"{Scheme}/", StringComparison.Ordinal))
+        {
+            plan.Settings[SharedSettings.Key] = string.Join(',', [KeySource, .. sources[1..]]);
+            return new TpmSecrets(sources[0][Scheme.Length..], run);
+        }
+        // Without the flag for the key, a new member gets the cluster's.
+        bool mayUseToken = sources[0].Split(':')[0] is "" or "vault" && !sources[0].Contains("token-file=", StringComparison.Ordinal);
+        return mayUseToken && run.Terminal.Environment.ContainsKey("VAULT_TOKEN")
+            ? new TpmSecrets(keyFile: null, run)
+            : throw new UsageException("--tpm needs the key in a file or a pipe: --encryption-key file:PATH; or Vault, with VAULT_TOKEN");
+    }
+
+    /// <summary>Tries the TPM, and lets this command use the key. Like <see cref="BindVariable"/>, it writes nothing.</summary>
+    /// <exception cref="BootException">The machine has no usable TPM.</exception>
+    public void BindKey()
+    {
+        if (keyFile is null)
+        {
+            Encrypt(CredentialOf(KeyName), "trial"u8.ToArray());
+            return;
+        }
+        Bind(KeyName, KeySources.ReadDailyKeyFile(keyFile));
+        WarnIfOnDisk(keyFile);
+    }
+
+    public void BindVariable(string name, string value)
+    {
+        bool isFile = s_files.Contains(name);
+        Bind(name, Encoding.UTF8.GetBytes(isFile ? EnvironmentFile.ReadText(value) : value));
+        if (isFile)
+            WarnIfOnDisk(value);
+    }
+
+    /// <summary>Stores the credentials, and adds them to the unit.</summary>
+    public void Save()
+    {
+        foreach ((UnitCredential credential, byte[] bound) in _unsaved)
+        {
+            bool isKey = credential.Name == KeyName;
+            // It may be the last copy of an earlier member's key.
+            if (isKey && File.Exists(credential.Path) && !File.ReadAllBytes(credential.Path).AsSpan().SequenceEqual(bound))
+                File.Copy(credential.Path, $"{credential.Path}.old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss.fff}");
+            WritePublic(credential.Path, bound);
+            ClusterSetup.CreateFolder(PackagedService.DropIns);
+            string text = $"[Service]\nLoadCredentialEncrypted={credential.Name}:{credential.Path}\n";
+            WritePublic($"{PackagedService.DropIns}/{(isKey ? "key" : credential.Name)}.conf", Encoding.UTF8.GetBytes(text));
+            run.Note($"note: {credential.Path} works only with this machine's TPM. Keep its secret elsewhere, for joins and restores");
+        }
+        _unsaved.Clear();
+    }
+
+    private static UnitCredential CredentialOf(string name) => new(name, $"{PackagedService.Folder}/{name}.cred", IsEncrypted: true);
+
+    private static byte[] Encrypt(UnitCredential credential, byte[] plain)
+    {
+        try
+        {
+            return credential.BindToTpm(plain);
+        }
+        catch (SettingsException failure)
+        {
+            throw new BootException(
+                $"cannot bind the key to a TPM: {failure.Message}",
+                "see whether the machine has one: systemd-creds --tpm2-device=list. Without one, keep the key in Vault or in a token");
+        }
+    }
+
+    /// <summary>Ignores root's umask, because the member reads these files to tell doctor what is bound.</summary>
+    private static void WritePublic(string path, byte[] content)
+    {
+        AtomicFile.Write(path, content, AtomicFile.PublicMode);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(path, AtomicFile.PublicMode);
+    }
+
+    private void Bind(string name, byte[] plain)
+    {
+        UnitCredential credential = CredentialOf(name);
+        bool isBound = credential.NeedsTpm() == true && credential.Holds(plain);
+        _unsaved[credential] = isBound ? File.ReadAllBytes(credential.Path) : Encrypt(credential, plain);
+        ServiceCredentials.Offer(name, plain);
+    }
+
+    private void WarnIfOnDisk(string path)
+    {
+        if (!MemoryFiles.Has(path))
+            run.Note($"warning: {path} is on a disk, where a thief can find it even after its deletion; use a file in /run or a pipe");
+    }
+}

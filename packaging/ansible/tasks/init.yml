@@ -5,7 +5,7 @@
 # The command asks the service that the package has just started, which can be too slow on a busy machine.
 - name: Set up the first member
   ansible.builtin.command:
-    argv: "{{ ['etcd', 'init'] + source + etcd_member_flags + etcd_init_flags | default([]) }}"
+    argv: "{{ etcd_with_login + ['init'] + source + etcd_member_flags + etcd_init_flags | default([]) }}"
   vars:
     source: "{{ ['--from', etcd_restore_from] if etcd_restore_from is defined else ['--if-needed'] }}"
   register: etcd_setup

@@ -21,7 +21,7 @@
 
 - name: Join the cluster
   ansible.builtin.command:
-    argv: "{{ ['etcd', 'join', '--if-needed', '--token-file', '-'] + etcd_member_flags }}"
+    argv: "{{ etcd_with_login + ['join', '--if-needed', '--token-file', '-'] + etcd_member_flags }}"
     stdin: "{{ (etcd_invitation.stdout | from_json).token }}"
   register: etcd_setup
   changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed

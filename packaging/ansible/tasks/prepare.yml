@@ -23,6 +23,15 @@
   when: etcd_tpm_key is defined
   no_log: true
 
+- name: Put the bucket's login into memory
+  ansible.builtin.command:
+    cmd: install -m 600 /dev/stdin {{ etcd_login_in_memory }}
+    stdin: "{% for each in etcd_login %}{{ each.key }}={{ each.value | quote }} {% endfor %}"
+  vars:
+    ansible_pipelining: true
+  when: etcd_login | length > 0
+  no_log: true
+
 - name: Write the credentials and further settings
   ansible.builtin.lineinfile:
     path: /etc/etcd/etcd.conf
@@ -30,5 +39,5 @@
     line: "{{ item.key }}={{ item.value | string | to_json(ensure_ascii=false) }}"
     create: true
     mode: go=
-  loop: "{{ etcd_settings | default({}) | dict2items }}"
+  loop: "{{ etcd_settings | default({}) | dict2items | reject('in', etcd_login) | list }}"
   no_log: true

@@ -1,7 +1,8 @@
-- name: Delete the encryption key from memory
+- name: Delete the secrets from memory
   ansible.builtin.file:
-    path: "{{ etcd_key_in_memory }}"
+    path: "{{ item }}"
     state: absent
+  loop: ["{{ etcd_key_in_memory }}", "{{ etcd_login_in_memory }}"]
   when: etcd_tpm_key is defined
 
 # A member that has run before goes on without its archive, and ok-to-stop checks whether it could start again.

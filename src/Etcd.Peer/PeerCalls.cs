@@ -76,6 +76,12 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         };
     }
 
+    public async Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Post, peerUrl, LeaseEndpoints.BatchPath, Protobuf(batch), cancellationToken);
+        return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(LeaseBatchResponse.Parser);
+    }
+
     public async Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken)
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Post, peerUrl, $"/members/promote/{memberId}", content: null, cancellationToken, token);

@@ -218,7 +218,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _choice.Calls,
             _retirement, options, observer, capabilities, clock);
         _downgrades = new DowngradeCalls(cluster, capabilities, versions, _proposer, ReadBarrierAsync);
-        _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
+        var forwarding = new LeaseForwarding(peers.Calls, () => capabilities.Supports(LeaderId, Feature.LeaseBatches) != false, clock);
+        _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), forwarding, _proposer,
             ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);

@@ -73,6 +73,7 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/members/promote/1", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/leases", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/leases/internal", Right.PeerCertificate, Listeners.Peer),
+        new("POST", "/leases/batch", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/downgrade/enabled", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/raft", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/raft/probing", Right.PeerCertificate, Listeners.Peer),

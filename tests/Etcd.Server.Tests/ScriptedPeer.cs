@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 
@@ -35,6 +36,9 @@ internal sealed class ScriptedPeer : IPeerCalls
     public Task<long?> RenewLeaseAsync(string peerUrl, long leaseId, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken) => throw new NotSupportedException();
 

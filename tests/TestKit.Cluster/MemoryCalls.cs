@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 
@@ -33,6 +34,14 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
 
     public async Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken) =>
         await network.Ask(peerUrl).LeaseTimeToLiveHereAsync(leaseId, withKeys, cancellationToken);
+
+    public async Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken)
+    {
+        LeaseBatchResponse response = await network.Ask(peerUrl).LeaseBatchHereAsync(batch, cancellationToken);
+        if (response.Results[0].Outcome != LeaseOutcome.NotLeader)
+            await network.BeforeResponse(cancellationToken);
+        return response;
+    }
 
     public async Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken)
     {

@@ -13,6 +13,8 @@ namespace Etcd.Peer.Serving;
 /// <summary>Lease questions that other members pass on to the leader (docs/formats/peer.md#lease-questions).</summary>
 internal sealed class LeaseEndpoints(IPeerAnswers answers)
 {
+    public const string BatchPath = "/leases/batch";
+
     private const int MaxQuestionBytes = 64 * 1024;
     private const string NotFound = "lease not found", NotPrimary = "not a primary lessor";
     private const string TooFarBehind = "waiting for node to catch up its applied index has timed out";
@@ -42,6 +44,16 @@ internal sealed class LeaseEndpoints(IPeerAnswers answers)
             await PlainReply.ErrorAsync(http, StatusCodes.Status404NotFound, NotFound);
         else
             await WriteAsync(http, new LeaseInternalResponse { LeaseTimeToLiveResponse = ToResponse(question.ID, status) });
+    });
+
+    /// <summary><c>POST /leases/batch</c>.</summary>
+    public Task BatchAsync(HttpContext http) => AnswerAsync(http, LeaseBatchRequest.Parser, async batch =>
+    {
+        if (batch.Calls.Any(static call => call.Renews))
+            FailPoint.Reach("beforeServeHTTPLeaseRenew");
+        if (batch.Calls.Any(static call => !call.Renews))
+            FailPoint.Reach("beforeLookupWhenForwardLeaseTimeToLive");
+        await WriteAsync(http, await answers.LeaseBatchHereAsync(batch, http.RequestAborted));
     });
 
     private static LeaseTimeToLiveResponse ToResponse(long id, LeaseStatus status)

@@ -46,6 +46,7 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),
         new("/leases", PeerRight.Peer, static (port, http) => port.Leases.RenewAsync(http)),
         new("/leases/internal", PeerRight.Peer, static (port, http) => port.Leases.TimeToLiveAsync(http)),
+        new(LeaseEndpoints.BatchPath, PeerRight.Peer, static (port, http) => port.Leases.BatchAsync(http)),
         new(RepairEndpoints.ConditionPath, PeerRight.Peer, static (port, http) => port.Repairs.ConditionAsync(http)),
         new(RepairEndpoints.DatabasePath, PeerRight.DatabaseReader, static (port, http) => port.Repairs.DatabaseAsync(http)),
         new(ManagedEndpoints.AuthorityPath, PeerRight.VerifiedPeer, static (port, http) => port.Managed!.AuthorityAsync(http))

@@ -23,8 +23,11 @@ internal sealed record Feature(string Name)
     /// <summary>Takes a snapshot's database in compressed parts. Only the receiver needs it.</summary>
     public static readonly Feature SnapshotParts = new("snapshot-parts");
 
+    /// <summary>Takes many lease calls in one request. Only the leader needs it.</summary>
+    public static readonly Feature LeaseBatches = new("lease-batches");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts, LeaseBatches];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

@@ -1,5 +1,6 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
@@ -18,7 +19,7 @@ internal sealed class LeaseCalls(
     Lessor leases,
     Cluster cluster,
     KnownLeader knownLeader,
-    IPeerCalls calls,
+    LeaseForwarding forwarding,
     Proposer proposer,
     Func<CancellationToken, ValueTask> confirmLeader,
     Func<TimeSpan> now,
@@ -32,7 +33,7 @@ internal sealed class LeaseCalls(
         while (true)
         {
             long? granted = await TryRenewHereAsync(leaseId, cancellationToken);
-            granted ??= await AskLeaderAsync((url, token) => calls.RenewLeaseAsync(url, leaseId, token), started, cancellationToken);
+            granted ??= await AskLeaderAsync((url, token) => forwarding.RenewAsync(url, leaseId, token), started, cancellationToken);
             if (granted is { } seconds)
                 return seconds;
             await WaitAsync(started, cancellationToken);
@@ -61,8 +62,7 @@ internal sealed class LeaseCalls(
             if (await TimeToLiveHereAsync(leaseId, withKeys, cancellationToken) is { Answered: true } own)
                 return own.Status;
             PeerLease answer = await AskLeaderAsync(
-                async (url, token) => await calls.LeaseTimeToLiveAsync(url, leaseId, withKeys, token) is { Answered: true } found ? found : (PeerLease?)null,
-                started, cancellationToken) ?? default;
+                (url, token) => forwarding.TimeToLiveAsync(url, leaseId, withKeys, token), started, cancellationToken) ?? default;
             if (answer.Answered)
                 return answer.Status;
             await WaitAsync(started, cancellationToken);
@@ -74,6 +74,32 @@ internal sealed class LeaseCalls(
         await ConfirmLeadershipAsync(cancellationToken) && leases.IsPrimary
             ? new PeerLease(Answered: true, leases.TimeToLive(leaseId, withKeys, now()))
             : default;
+
+    /// <inheritdoc cref="IPeerAnswers.LeaseBatchHereAsync"/>
+    public async ValueTask<LeaseBatchResponse> BatchHereAsync(LeaseBatchRequest batch, CancellationToken cancellationToken)
+    {
+        bool leads = await ConfirmLeadershipAsync(cancellationToken);
+        var response = new LeaseBatchResponse();
+        foreach (LeaseCall call in batch.Calls)
+            response.Results.Add(leads && leases.IsPrimary ? ServeAtOnce(call) : new LeaseResult { Outcome = LeaseOutcome.NotLeader });
+        return response;
+    }
+
+    private LeaseResult ServeAtOnce(LeaseCall call)
+    {
+        if (!call.Renews)
+        {
+            return leases.TimeToLive(call.Id, withKeys: false, now()) is { } lease
+                ? new LeaseResult { Outcome = LeaseOutcome.Found, Remaining = lease.RemainingSeconds, Granted = lease.GrantedSeconds }
+                : new LeaseResult { Outcome = LeaseOutcome.NotFound };
+        }
+        return leases.Renew(call.Id, now(), out long ttlSeconds) switch
+        {
+            RenewOutcome.Renewed => new LeaseResult { Outcome = LeaseOutcome.Found, Remaining = ttlSeconds },
+            RenewOutcome.NotFound => new LeaseResult { Outcome = LeaseOutcome.NotFound },
+            _ => new LeaseResult { Outcome = LeaseOutcome.AskAlone },
+        };
+    }
 
     /// <summary>Asks a quorum whether this member still leads, and waits until it has applied what is committed. A replaced leader would
     /// promise time that its successor does not know of, and one that lags would miss a lease that a follower has granted.</summary>

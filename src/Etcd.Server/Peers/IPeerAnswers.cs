@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Choosing;
 using Etcd.Store.Membership;
 
@@ -37,6 +38,9 @@ public interface IPeerAnswers
     /// <summary>Remaining time of a lease, by this member's own lessor; waits as <see cref="RenewLeaseHereAsync"/> does.</summary>
     /// <exception cref="EtcdException"><see cref="EtcdError.TimeoutWaitAppliedIndex"/>.</exception>
     ValueTask<PeerLease> LeaseTimeToLiveHereAsync(long leaseId, bool withKeys, CancellationToken cancellationToken);
+
+    /// <summary>Serves many lease calls after one confirmation of its leadership.</summary>
+    ValueTask<LeaseBatchResponse> LeaseBatchHereAsync(LeaseBatchRequest batch, CancellationToken cancellationToken);
 
     /// <summary>Promotes a learner if this member leads; it never asks on.</summary>
     /// <param name="memberId">Of the learner.</param>

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Choosing;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
@@ -25,6 +26,10 @@ public interface IPeerCalls
 
     /// <summary><c>POST /leases/internal</c>: remaining time of one lease.</summary>
     Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken);
+
+    /// <summary><c>POST /leases/batch</c>: see <see cref="IPeerAnswers.LeaseBatchHereAsync"/>.</summary>
+    /// <returns>Null from a member without this route.</returns>
+    Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken);
 
     /// <summary><c>POST /members/promote/…</c>: asks the leader to promote a learner.</summary>
     /// <param name="token">Of the caller, passed on; empty if there is none.</param>

@@ -1,5 +1,6 @@
 using Etcd.Encryption;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Choosing;
@@ -58,6 +59,9 @@ internal sealed class PeerAnswers(
         await WaitUntilAppliedAsync(cancellationToken);
         return await leases.TimeToLiveHereAsync(leaseId, withKeys, cancellationToken);
     }
+
+    public ValueTask<LeaseBatchResponse> LeaseBatchHereAsync(LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+        leases.BatchHereAsync(batch, cancellationToken);
 
     public async ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) =>
         await CheckAdminAsync(token, cancellationToken) ?? await membership.PromoteHereAsync(memberId, cancellationToken);

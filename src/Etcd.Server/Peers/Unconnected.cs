@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Choosing;
 
@@ -49,6 +50,9 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
 
     public Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken) =>
         Unreachable<PeerLease>(peerUrl);
+
+    public Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+        Unreachable<LeaseBatchResponse?>(peerUrl);
 
     public Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken) =>
         Unreachable<EtcdError?>(peerUrl);

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
@@ -35,6 +36,9 @@ internal sealed class FakeAnswers(ulong clusterId) : IPeerAnswers
     public ValueTask<long?> RenewLeaseHereAsync(long leaseId, CancellationToken cancellationToken) => new(Renew(leaseId));
 
     public ValueTask<PeerLease> LeaseTimeToLiveHereAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) => new(TimeToLive(leaseId, withKeys));
+
+    public ValueTask<LeaseBatchResponse> LeaseBatchHereAsync(LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+        new(new LeaseBatchResponse { Results = { batch.Calls.Select(call => new LeaseResult { Remaining = Renew(call.Id) ?? 0 }) } });
 
     public ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) => new(Promote(memberId));
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Etcd.Foundation.Metrics;
 using Etcd.Peer.Tests.Cluster;
+using Etcd.Protocol.Leases;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Peers;
@@ -227,6 +228,9 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
 
         public ValueTask<PeerLease> LeaseTimeToLiveHereAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) =>
             member.Answers.LeaseTimeToLiveHereAsync(leaseId, withKeys, cancellationToken);
+
+        public ValueTask<LeaseBatchResponse> LeaseBatchHereAsync(LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+            member.Answers.LeaseBatchHereAsync(batch, cancellationToken);
 
         public ValueTask<Protocol.Errors.EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) =>
             member.Answers.PromoteHereAsync(memberId, token, cancellationToken);

@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 using Etcd.TestKit;
@@ -61,6 +62,7 @@ public sealed class RealClusterTests
         string lease = Ctl(real, "lease", "grant", "600").Succeeded().Output.Split(' ')[1];
         Ctl(real, "put", "leased", "x", "--lease", lease).Succeeded();
         long id = Convert.ToInt64(lease, 16);
+        Assert.Null(await calls.LeaseBatchAsync(url, new() { Calls = { new LeaseCall { Id = id } } }, CancellationToken.None));
         Assert.Equal(600, await calls.RenewLeaseAsync(url, id, CancellationToken.None));
         Assert.Equal(0, await calls.RenewLeaseAsync(url, id + 1, CancellationToken.None));
         PeerLease status = await calls.LeaseTimeToLiveAsync(url, id, withKeys: true, CancellationToken.None);

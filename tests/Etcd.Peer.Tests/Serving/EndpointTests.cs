@@ -302,6 +302,18 @@ public sealed class EndpointTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Leases_TheLargestBatch_IsAccepted()
+    {
+        _node.Answers.Renew = static _ => 60;
+        using var calls = new PeerCalls(TestNode.PatientOptions);
+        var batch = new LeaseBatchRequest { Calls = { Enumerable.Repeat(new LeaseCall { Id = -1, Renews = true }, 4000) } };
+
+        LeaseBatchResponse? response = await calls.LeaseBatchAsync(_node.Url, batch, CancellationToken.None);
+
+        Assert.Equal(Enumerable.Repeat(60L, 4000), response!.Results.Select(static result => result.Remaining));
+    }
+
+    [Fact]
     public async Task Leases_Answers_AreEtcds()
     {
         _node.Answers.Renew = static id => id switch { 1 => 60, 2 => 0, 3 => null, _ => throw new EtcdException(EtcdError.TimeoutWaitAppliedIndex) };

@@ -1,6 +1,6 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Leases;
 using Etcd.Server.Leases;
-using Etcd.Server.Peers;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
 using Etcd.TestKit.Disks;
@@ -13,7 +13,7 @@ public sealed class LeaseCallsTests : IDisposable
 
     private readonly BatchingBackend _backend = BatchingBackend.Open(new CrashDisk(1), "/db", new BackendOptions(), TimeProvider.System);
     private readonly Lessor _leases;
-    private readonly TimeSpan _now = TimeSpan.FromSeconds(100);
+    private TimeSpan _now = TimeSpan.FromSeconds(100);
 
     public LeaseCallsTests()
     {
@@ -41,7 +41,23 @@ public sealed class LeaseCallsTests : IDisposable
         Assert.Null(_leases.TimeToLive(Lease, withKeys: false, _now + TimeSpan.FromSeconds(2)));
     }
 
+    [Theory]
+    [InlineData(0, true, LeaseOutcome.Found, LeaseOutcome.NotFound)]
+    [InlineData(0, false, LeaseOutcome.NotLeader, LeaseOutcome.NotLeader)]
+    [InlineData(TtlSeconds, true, LeaseOutcome.AskAlone, LeaseOutcome.NotFound)]
+    public async Task Batch_RenewsOnlyALiveLeaseOfAConfirmedLeader(long laterSeconds, bool leads, LeaseOutcome known, LeaseOutcome unknown)
+    {
+        _now += TimeSpan.FromSeconds(laterSeconds);
+        LeaseCalls calls = Calls(_ => leads ? ValueTask.CompletedTask : ValueTask.FromException(new EtcdException(EtcdError.Timeout)));
+        LeaseCall[] renewals = [new() { Id = Lease, Renews = true }, new() { Id = Lease + 1, Renews = true }];
+
+        LeaseBatchResponse response = await calls.BatchHereAsync(new() { Calls = { renewals } }, CancellationToken.None);
+
+        Assert.Equal([known, unknown], response.Results.Select(static result => result.Outcome));
+        Assert.Equal(known == LeaseOutcome.Found, _leases.TimeToLive(Lease, withKeys: false, _now + TimeSpan.FromSeconds(2)) is not null);
+    }
+
     private LeaseCalls Calls(Func<CancellationToken, ValueTask> confirmLeader) => new(
-        1, _leases, cluster: null!, knownLeader: null!, PeerLinks.None.Calls,
+        1, _leases, cluster: null!, knownLeader: null!, forwarding: null!,
         proposer: null!, confirmLeader, () => _now, TimeProvider.System, patience: TimeSpan.Zero);
 }

@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
 
 /// <summary>The variables with which a member reaches its bucket and its Vault.</summary>
-public static class ServiceVariables
+public static partial class ServiceVariables
 {
     /// <summary>The section of a config file that has them.</summary>
     public const string Section = "environment";
@@ -15,12 +16,11 @@ public static class ServiceVariables
 
     public static IEnumerable<string> Secrets => OutsideService.All.SelectMany(static service => service.Login).Where(IsSecret);
 
-    /// <summary>Those that a settings file has in plain text, also in lines that are commented out.</summary>
+    /// <summary>Those to which a text gives a plain value, also in a comment or in small letters.</summary>
     public static IEnumerable<string> FindSecretsIn(string text) =>
-        from line in text.Split('\n')
-        let parts = line.Split(['=', ':'], 2, StringSplitOptions.TrimEntries)
-        let name = parts[0].Split(' ', '\t', '#', ';')[^1]
-        where parts.Length == 2 && IsPlainSecret(name, parts[1].Trim('"', '\''))
+        from match in Assignment().Matches(text)
+        let name = match.Groups["name"].Value.ToUpperInvariant()
+        where IsPlainSecret(name, match.Groups["value"].Value)
         select name;
 
     /// <summary>False for a secret whose value only names a credential.</summary>
@@ -53,4 +53,9 @@ public static class ServiceVariables
         foreach ((string name, string value) in Missing(offered, static name => Environment.GetEnvironmentVariable(name) is not null))
             Environment.SetEnvironmentVariable(name, value);
     }
+
+    [GeneratedRegex(
+        """\b(?<name>\w{8,40})(?=["']?(=|[ \t]+=[ \t]*|:[ \t]*|=[ \t]+(?=\S{8}))["']?(?<value>[^\s"']+))""",
+        RegexOptions.ExplicitCapture, 10_000)]
+    private static partial Regex Assignment();
 }

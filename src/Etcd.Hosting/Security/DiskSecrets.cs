@@ -1,5 +1,5 @@
+using System.Text;
 using Etcd.Audit.Writing;
-using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -17,13 +17,24 @@ namespace Etcd.Hosting.Security;
 /// <summary>Lists the secrets that a copy of this machine's disks would give away (docs/secure/sealed-keys.md#check). Used once.</summary>
 internal sealed class DiskSecrets(ServerOptions options)
 {
-    private const int MaxKeyBytes = 64 << 10, MaxEntries = 2000;
+    private const int MaxEntries = 2000;
+
+    /// <summary>A shorter secret could be in a file by chance.</summary>
+    private const int MinSearchedBytes = 16;
 
     private static readonly string[] s_bucketFiles =
         ["AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "AZURE_FEDERATED_TOKEN_FILE", "GOOGLE_APPLICATION_CREDENTIALS"];
 
     private readonly DiskFacts _facts = new() { SealsKeys = options.KeyProtection.Seals };
     private int _entries;
+
+    /// <summary>A copy of one of these may have any name.</summary>
+    private (Kind Kind, byte[] Content)[] SecretsInUse => field ??=
+    [
+        .. MemberFiles.KeySourceFiles(options)
+            .Select(static path => (Kind.KeySource, new ScannedFile(SystemdCredential.Expand(path, Variable)).Trimmed)),
+        .. ServiceVariables.Secrets.Select(static name => (KindOf(name), Encoding.UTF8.GetBytes(Variable(name)))),
+    ];
 
     public DiskFacts Describe(TlsSettings[] sides)
     {
@@ -47,32 +58,19 @@ internal sealed class DiskSecrets(ServerOptions options)
             AddStrayFile(Path.GetFullPath(file));
         foreach (string folder in tlsKeys.Where(static path => path.Length > 0).Select(FileReplacement.FolderOf).Distinct())
             AddStrayKeys(folder, isRecursive: false);
-        if (ReadText("/proc/swaps")?.Trim().Split('\n')[1..].Any(static line => !line.Contains("zram", StringComparison.Ordinal)) == true)
+        string[] swaps = new ScannedFile("/proc/swaps").Text.Trim().Split('\n')[1..];
+        if (swaps.Any(static line => !line.Contains("zram", StringComparison.Ordinal)))
             Add(Kind.Unknown, "the swap space");
         return _facts;
     }
 
     private static string Variable(string name) => Environment.GetEnvironmentVariable(name) ?? "";
 
-    /// <returns>Null if it cannot be read.</returns>
-    private static string? ReadText(string path)
-    {
-        try
-        {
-            return TextFile.DecodePem(SmallFile.Read(path, MaxKeyBytes, out _));
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
-
     private static Kind KindOf(string secret) => OutsideService.Of(secret) == OutsideService.Vault ? Kind.KeySource : Kind.BucketLogin;
 
     private static bool IsOnDisk(string path) => FileStatus.Read(path) is { IsStream: false } && !MemoryFiles.Has(path);
 
-    private static bool IsProtected(string path) =>
-        ReadText(path) is { } text && (KeyProtection.IsSealed(text) || KeyProtection.IsEncrypted(text));
+    private static bool IsProtected(string path) => new ScannedFile(path).IsProtected;
 
     private void AddLogins()
     {
@@ -82,7 +80,7 @@ internal sealed class DiskSecrets(ServerOptions options)
         string[] inHome = [".aws/credentials", ".config/gcloud/application_default_credentials.json"];
         AddFiles(Kind.BucketLogin, s_bucketFiles.Select(Variable).Concat(inHome.Select(static file => Path.Join(Variable("HOME"), file))));
         string awsConfig = Variable("AWS_CONFIG_FILE") is [_, ..] named ? named : Path.Join(Variable("HOME"), ".aws/config");
-        if (IsOnDisk(awsConfig) && ReadText(awsConfig)?.Contains("aws_secret_access_key", StringComparison.OrdinalIgnoreCase) == true)
+        if (IsOnDisk(awsConfig) && ServiceVariables.FindSecretsIn(new ScannedFile(awsConfig).Text).Any())
             Add(Kind.BucketLogin, awsConfig);
         // Whatever has set a variable will set it again after a reboot, so it counts as stored.
         foreach (string name in ServiceVariables.Secrets.Where(static name => Variable(name).Length > 0))
@@ -99,10 +97,10 @@ internal sealed class DiskSecrets(ServerOptions options)
         foreach (string given in paths.Where(static path => path.Length > 0))
         {
             string path = Path.GetFullPath(SystemdCredential.Expand(given, Variable));
-            if (Path.GetDirectoryName(path) == Variable(SystemdCredential.FolderVariable) && !IsProtected(path))
-                AddCredential(kind, path);
-            else if (IsOnDisk(path) && !IsProtected(path))
+            if (IsOnDisk(path) && !IsProtected(path))
                 Add(kind, path);
+            else if (Path.GetDirectoryName(path) == Variable(SystemdCredential.FolderVariable) && !IsProtected(path))
+                AddCredential(kind, path);
         }
     }
 
@@ -153,25 +151,23 @@ internal sealed class DiskSecrets(ServerOptions options)
 
     private void AddStrayFile(string path)
     {
-        string? text = ReadText(path);
-        if (LooksLikeAKey(path, text))
-            AddFiles(Kind.StrayKey, [path]);
-        else if (text is null)
-            Add(Kind.Unknown, $"{path} (the member's user cannot read it)");
-        foreach (string name in ServiceVariables.FindSecretsIn(text ?? ""))
+        var file = new ScannedFile(path);
+        foreach (string name in ServiceVariables.FindSecretsIn(file.Text))
             Add(KindOf(name), $"{name} in {path}");
-        if (text?.Contains("pin-value=", StringComparison.Ordinal) == true)
+        if (file.Contains("pin-value="u8))
             Add(Kind.KeySource, $"a PIN in {path}");
+        if (file.Contains("ETCDCTL_PASSWORD="u8) || (file.LooksLikeAKey && !file.IsProtected))
+            Add(Kind.StrayKey, path);
+        foreach ((Kind kind, _) in SecretsInUse.Where(secret => secret.Content.Length >= MinSearchedBytes && file.Contains(secret.Content)))
+            Add(kind, path);
+        if (file.Doubt is { } doubt && !IsOwnFile(path))
+            Add(Kind.Unknown, $"{path} ({doubt})");
     }
 
-    private static bool LooksLikeAKey(string path, string? text)
-    {
-        string name = Path.GetFileName(path);
-        return Path.GetExtension(name) is ".p8" or ".pk8" or ".p12" or ".pfx" or ".jks"
-            || (text?.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ?? name.Contains(".pem", StringComparison.Ordinal))
-            || (name.Contains("key", StringComparison.OrdinalIgnoreCase) && !name.Contains(".cred", StringComparison.Ordinal)
-                && text?.Contains("-----BEGIN", StringComparison.Ordinal) != true);
-    }
+    /// <summary>The audit log with its older parts, and revocation lists, are known to hold no secret.</summary>
+    private bool IsOwnFile(string path) =>
+        new[] { options.Member.AuditDirectory, options.Member.Audit.Path, options.ClientTls.CrlFile, options.PeerTls.CrlFile }
+            .Any(own => own.Length > 0 && path.StartsWith(Path.ChangeExtension(Path.GetFullPath(own), null), StringComparison.Ordinal));
 
     private void Add(Kind kind, string place)
     {

@@ -13,6 +13,15 @@ public sealed class TpmTests
         start_member; thief_gets_nothing
         /given/etcdctl member invite b >said; says '--tpm --encryption-key file:/run/encryption.key etcd1-'
         /given/etcdctl pki check /etc/etcd >said || true; says 'only its member opens'; test -z "$(grep 'without its key' said)"
+        found() { cat >/etc/etcd/other; thief "$1.*/etc/etcd/other"; rm /etc/etcd/other; }
+        plain=/etc/etcd/client/client-key.pem
+        cat /etc/etcd/ca/ca-key.pem $plain | found 'use other keys'
+        (seq 50000; cat $plain) | found 'use other keys'
+        openssl pkcs8 -topk8 -in $plain -passout pass: | found 'use other keys'
+        openssl pkey -in $plain -outform der | found 'cannot judge'
+        echo "# was $(cat copy)" | found 'decrypt the data'
+        echo 'a: b # old: aws_secret_access_key = abc' | found 'the backups'
+        touch /etc/etcd/empty.key; echo '# Never set VAULT_TOKEN= here.' >>$conf; thief_gets_nothing
         echo '# VAULT_TOKEN="old"' >>$conf; thief "VAULT_TOKEN in $conf"
         chmod 600 $conf; thief "cannot judge $conf"
         cp copy /etc/etcd/left.key; thief 'could use other keys (/etc/etcd/left.key)'

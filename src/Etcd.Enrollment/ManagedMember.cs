@@ -33,7 +33,7 @@ internal sealed class ManagedMember
             new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, Gate);
         CertificateHealth.Declare(
-            member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
+            member, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
         jobs.Every(lifetime, ListUpkeep.Interval, "list of certified keys", upkeep.RunOnceAsync);
     }
 

@@ -469,6 +469,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool MayHaveGoBefore(ClusterVersion release) => _capabilities.MayHaveGoBefore(release);
 
+    public bool LacksCompanyRoot(ulong memberId) => _capabilities.Supports(memberId, Feature.CompanyRoot) == false;
+
     public PeerCondition ConditionOf(ulong memberId) =>
         memberId == MemberId ? new(TimeSpan.MaxValue, IsOurs: true) : new(_network.ConnectedFor(memberId), _capabilities.IsOurs(memberId));
 

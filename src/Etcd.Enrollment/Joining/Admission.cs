@@ -149,19 +149,22 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
 
     private async Task CheckNewcomerAsync(JoinRequest request, IReadOnlyList<string> urls)
     {
-        Ca newest = (await ReadAuthorityAsync()).Trusted[^1].Client;
+        ClusterAuthority authority = await ReadAuthorityAsync();
+        Ca newest = authority.Trusted[^1].Client;
         // A restored cluster at other addresses must be able to grow.
         if (newest.Company?.FindForbidden(newest, HostsOf(urls)) is [var host, ..]
             && newest.Company.FindForbidden(newest, HostsOf(member.Cluster.Current.Members.SelectMany(static one => one.PeerUrls))) is [])
         {
             throw new JoinException($"the name constraints of the company's root forbid {host}", "give --address one that they permit");
         }
-        if (options.Files.Protection.Seals && !request.CanSeal)
-        {
-            throw new JoinException(
-                "the cluster seals its keys, and the release of the new member would store them in plain text",
-                "upgrade etcd on that machine, and repeat the command");
-        }
+        if (request.CanSeal)
+            return;
+        const string Upgrade = "upgrade etcd on that machine, and repeat the command";
+        if (options.Files.Protection.Seals)
+            throw new JoinException("the cluster seals its keys, and the new member's release would store them in plain text", Upgrade);
+        // The same release has brought both features.
+        if (authority.AwaitsCompany || authority.Trusted.Any(static set => set.Client.Company is not null))
+            throw new JoinException("the cluster is under a company's root, which the new member's release does not support", Upgrade);
     }
 
     private static IEnumerable<string> HostsOf(IEnumerable<string> urls) =>

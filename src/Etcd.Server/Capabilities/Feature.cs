@@ -26,8 +26,11 @@ internal sealed record Feature(string Name)
     /// <summary>Takes many lease calls in one request. Only the leader needs it.</summary>
     public static readonly Feature LeaseBatches = new("lease-batches");
 
+    /// <summary>Sends the chain to a company's root with its server certificate.</summary>
+    public static readonly Feature CompanyRoot = new("company-root");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts, LeaseBatches];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts, LeaseBatches, CompanyRoot];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

@@ -18,6 +18,8 @@ internal static class ServiceCredentials
     /// <exception cref="SettingsException">It cannot be decrypted.</exception>
     public static string? FindPath(string name)
     {
+        if (Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable) is [_, ..] own && File.Exists(Path.Join(own, name)))
+            return Path.Join(own, name);
         if (!s_copies.ContainsKey(name))
         {
             UnitCredential? credential = ServiceUnit.FindCredential(ServerLaunch.UsualUnit, name);

@@ -129,7 +129,11 @@ internal static class StartCheck
         EncryptionSetup.AddSeal(options, log);
         using Keyring keys = EncryptionSetup.OpenKeys(options, log);
         if (options.SealsKeys is not null && KeeperSetup.PkiOf(options, Logger.None) is { } pki)
-            new MemberKeyFiles(pki).Unlock(cancellationToken);
+        {
+            var files = new MemberKeyFiles(pki);
+            files.Unlock(cancellationToken);
+            files.CheckPairs();
+        }
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
         try

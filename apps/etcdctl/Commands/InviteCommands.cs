@@ -289,11 +289,9 @@ internal static class InviteCommands
                 invocation.Terminal.Out.WriteLine($"{name} ({old.ID:x}) is down. The join will remove it and take its place.");
             flags = FlagsOf(old) ?? flags;
         }
-        if (response.JoinFlags.Length > 0)
-        {
-            flags += $" {response.JoinFlags}";
+        flags = $"{flags} {response.JoinFlags}".TrimEnd();
+        if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
             invocation.Terminal.Out.WriteLine("First give the new machine the secrets for its TPM (docs/secure/sealed-keys.md).");
-        }
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");
         invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");

@@ -44,7 +44,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         return new InviteResponse
         {
             Token = token,
-            JoinFlags = JoinFlags,
+            JoinFlags = Files.Protection.Seals ? $"--seal-keys {JoinFlags}".TrimEnd() : JoinFlags,
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
         };
@@ -60,9 +60,11 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
 
     private async Task<string> SignAsync(string name, DateTimeOffset expires, ClusterView cluster, ulong replacedId, bool isRejoin)
     {
-        // Joins at the same time should meet at one member, which decides them one after the other.
+        // Joins at the same time should meet at one member, which decides them one after the other. But a new member takes
+        // its settings from that one, and the leader may not seal its keys yet.
+        ulong first = Files.Protection.Seals && !isRejoin ? member.MemberId : member.LeaderId;
         IEnumerable<StoredMember> contacts = cluster.Members.Where(other => other.Id != replacedId && other.IsStarted)
-            .OrderByDescending(other => (_vacancy.IsUp(other), other.Id == member.LeaderId));
+            .OrderByDescending(other => (_vacancy.IsUp(other), other.Id == first));
         string[] addresses = [.. AddressesOf(contacts.SelectMany(static other => other.PeerUrls)).Take(MaxAddresses)];
         if (addresses.Length == 0)
         {

@@ -6,6 +6,7 @@ using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Server.Encrypting;
 
@@ -60,9 +61,26 @@ internal sealed class MemberKeyFiles(MemberPki pki)
         return unlocked;
     }
 
+    /// <summary>Reads the keys for TLS and for root. It follows <see cref="Unlock"/>.</summary>
+    /// <exception cref="PkiException">One is damaged.</exception>
+    public void CheckPairs()
+    {
+        foreach (string path in pki.Certificates.Pairs.Select(static pair => pair.KeyFile).Where(_files.Exists))
+        {
+            try
+            {
+                PrivateKeyReader.Read(_files.ReadSecretText(path)).Dispose();
+            }
+            catch (PkiException failure)
+            {
+                throw new PkiException($"cannot use {path}: {failure.Message}", "if it is damaged, delete it; the member makes a new key");
+            }
+        }
+    }
+
     /// <inheritdoc cref="ResealKeys"/>
     /// <remarks>Plain files are sealed here and not at the start, when a wrong key has not been noticed yet.</remarks>
-    public SealFailure? Reseal(DataKey current, CancellationToken stopping)
+    public IReadOnlyList<SealFailure> Reseal(DataKey current, CancellationToken stopping)
     {
         Seal!.Use(current);
         List<string> werePlain = [];
@@ -74,7 +92,7 @@ internal sealed class MemberKeyFiles(MemberPki pki)
                 ("files", werePlain.ToArray()), ("fix", ExposureFix));
         }
         PublishRootKey();
-        return failures.OfType<SealFailure>().FirstOrDefault();
+        return [.. failures.OfType<SealFailure>()];
     }
 
     /// <summary>A failure is only reported, because the member serves without root's shell.</summary>

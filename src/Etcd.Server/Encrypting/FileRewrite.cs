@@ -30,12 +30,12 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
 
     public void Advance(DataKey key, CancellationToken stopping)
     {
-        SealFailure? unsealed = options.ResealKeys?.Invoke(key, stopping);
+        IReadOnlyList<SealFailure>? unsealed = options.ResealKeys?.Invoke(key, stopping);
         AdvanceData(key, stopping);
-        if (unsealed is not null)
+        if (unsealed is [var first, ..])
         {
-            Outdated = [.. Outdated.Union([new OutdatedFile(unsealed.Path, FileKind.PrivateKey, unsealed.IsPlain)])];
-            Problem = unsealed.Problem;
+            Outdated = [.. Outdated.Union(unsealed.Select(static one => new OutdatedFile(one.Path, FileKind.PrivateKey, one.IsPlain)))];
+            Problem = first.Problem;
         }
         HasFailed |= Problem is not null;
     }

@@ -113,6 +113,20 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task Join_InvitedByAMemberThatSeals_SealsAlthoughTheLeaderDoesNot()
+    {
+        await _site.InitAsync("a", 1, "$KEY");
+        await _site.RunAsync($"{Join("b", 2)} --seal-keys");
+        await _site.StartAsync("b");
+        await _site.UntilVotersAsync(2);
+
+        await _site.RunAsync($"etcd join --name c --address $NET.3 --dir c $( {As("b", "member invite c")} | grep -o 'etcd1-.*')");
+
+        await _site.RunAsync("! grep -r 'PRIVATE KEY' c && sed -i 9d c/client/client-key.sealed");
+        await _site.FailAsync("etcd check --config-file c/etcd.yaml", "client-key.sealed", "delete it");
+    }
+
+    [Fact]
     public async Task RootsKey_ThatCannotBePutIntoMemory_IsReportedByDoctor()
     {
         await _site.InitAsync("a", 1, "$KEY --seal-keys");

@@ -96,5 +96,5 @@ internal static class EncryptionCommands
     }
 
     private static ExitException Stopped(string member, string reason) =>
-        new(ExitCode.Error, $"the rotation stopped at {member}: {reason}; run it again when `etcdctl doctor` finds {member} healthy");
+        new(ExitCode.Error, $"the rotation stopped at {member}: {reason}; run it again when `etcdctl doctor` finds that member healthy");
 }

@@ -78,6 +78,18 @@ internal sealed class StateChecker(World world)
             _model.Add(Execute(own, _model[^1]));
     }
 
+    /// <summary>Adds an entry to the model that a member has stored, and was killed before it could report. No other member may ever apply
+    /// it. Its error is unknown, so the database tells whether it took effect.</summary>
+    public void Recovered(StoreRooms rooms, in Entry entry)
+    {
+        if (entry.Index != (ulong)_model.Count || _model is not [.., var before])
+            return;
+        bool hadEffect = rooms.Mvcc.CurrentRevision != before.Revision || rooms.Leases.Count != before.Leases.Count
+            || rooms.Mvcc.CompactedRevision > before.Compacted;
+        _model.Add(hadEffect && ReadRequest(entry) is { } request ? new Execution(before, request).After : before);
+        world.Log.Compactions.Add(_model[^1].Compacted);
+    }
+
     public void Published(ulong index)
     {
         PublishedIndex = Math.Max(PublishedIndex, index);

@@ -106,6 +106,13 @@ internal sealed class Witness(World world, SimMember machine)
             world.States.Applied(machine, rooms, entry, result);
     }
 
+    /// <summary>A start has replayed the last entry that its database had.</summary>
+    public void Recovered(StoreRooms rooms, in Entry entry)
+    {
+        if (!machine.HasWrongData)
+            world.States.Recovered(rooms, entry);
+    }
+
     public void TurnEnded()
     {
         _expiries.TurnEnded();

@@ -11,5 +11,7 @@ internal sealed partial class ApplyLoop
     {
         if (!inDatabase)
             SimProcess.Current?.Witness?.Applied(rooms, entry, done.Result);
+        else if (entry.Index == rooms.Backend.ConsistentIndex)
+            SimProcess.Current?.Witness?.Recovered(rooms, entry);
     }
 }

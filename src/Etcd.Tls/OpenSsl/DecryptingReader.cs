@@ -12,7 +12,7 @@ internal sealed class DecryptingReader(SslSession session, PipeReader ciphertext
 {
     private readonly Pipe _plaintext = new(options);
     private int _isCancelRequested;
-    private bool _isWriterCompleted;
+    private bool _isWriterCompleted, _hasPulled;
 
     public override bool TryRead(out ReadResult result)
     {
@@ -46,7 +46,8 @@ internal sealed class DecryptingReader(SslSession session, PipeReader ciphertext
     private async ValueTask<ReadResult> PullAsync(CancellationToken cancellationToken)
     {
         // The handshake may have taken in more than it needed.
-        bool goesOn = Decrypt();
+        bool goesOn = _hasPulled ? !_isWriterCompleted : Decrypt();
+        _hasPulled = true;
         ReadResult result;
         while (!TryRead(out result) && goesOn)
         {

@@ -3,34 +3,42 @@ using System.IO.Pipelines;
 
 namespace Etcd.Tls.OpenSsl;
 
-/// <summary>Writes plaintext to a TLS connection: collects it until a flush, then encrypts it in records as large as they may be.</summary>
+/// <summary>Writes plaintext to a TLS connection. It collects one record, and encrypts it when it is full or flushed.</summary>
 internal sealed class EncryptingWriter(SslSession session, PipeWriter ciphertext) : PipeWriter
 {
-    private static readonly PipeOptions s_unbounded = new(
-        MemoryPool<byte>.Shared, PipeScheduler.Inline, PipeScheduler.Inline, pauseWriterThreshold: 0, resumeWriterThreshold: 0,
-        minimumSegmentSize: SslSession.RecordBytes, useSynchronizationContext: false);
-
-    // Small pieces are put together here, so that a flush of many makes few records.
-    [ThreadStatic]
-    private static byte[]? t_record;
-
-    // Both ends are here; it keeps the buffers. The bound is the caller's, who waits for each flush.
-    private readonly Pipe _plaintext = new(s_unbounded);
+    // Rented, so that an idle connection has none.
+    private byte[] _record = [];
+    private int _length;
+    private long _unflushedBytes;
     private bool _isCompleted;
 
     public override bool CanGetUnflushedBytes => true;
 
-    public override long UnflushedBytes => _plaintext.Writer.UnflushedBytes;
+    public override long UnflushedBytes => _unflushedBytes;
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => _plaintext.Writer.GetMemory(sizeHint);
+    public override Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        ObjectDisposedException.ThrowIf(_isCompleted, this);
+        if (_record.Length - _length < Math.Max(sizeHint, 1))
+        {
+            Encrypt();
+            _record = ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, SslSession.RecordBytes));
+        }
+        return _record.AsMemory(_length);
+    }
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => _plaintext.Writer.GetSpan(sizeHint);
+    public override Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
-    public override void Advance(int bytes) => _plaintext.Writer.Advance(bytes);
+    public override void Advance(int bytes)
+    {
+        _length += bytes;
+        _unflushedBytes += bytes;
+    }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         Encrypt();
+        _unflushedBytes = 0;
         return ciphertext.FlushAsync(cancellationToken);
     }
 
@@ -46,39 +54,21 @@ internal sealed class EncryptingWriter(SslSession session, PipeWriter ciphertext
         Release();
     }
 
-    public void Release()
-    {
-        if (_isCompleted)
-            return;
-        _isCompleted = true;
-        _plaintext.Writer.Complete();
-        _plaintext.Reader.Complete();
-    }
+    /// <summary>An unfinished record does not go back to the pool, because its writer may still be at work.</summary>
+    public void Release() => _isCompleted = true;
 
     private void Encrypt()
     {
-        if (_isCompleted || _plaintext.Writer.UnflushedBytes == 0)
+        if (_isCompleted || _length == 0)
             return;
-        _ = _plaintext.Writer.FlushAsync(); // Unbounded: never waits.
-        if (!_plaintext.Reader.TryRead(out ReadResult read))
-            return;
-        ReadOnlySequence<byte> rest = read.Buffer;
-        while (rest.Length > 0)
+        (byte[] record, int length) = (_record, _length);
+        (_record, _length) = ([], 0);
+        // OpenSSL's output buffer would keep the size of the largest write.
+        for (int start = 0; start < length; start += SslSession.RecordBytes)
         {
-            ReadOnlySequence<byte> piece = rest.Slice(0, Math.Min(rest.Length, SslSession.RecordBytes));
-            if (!session.Write(Contiguous(piece), ciphertext))
+            if (!session.Write(record.AsSpan(start, Math.Min(length - start, SslSession.RecordBytes)), ciphertext))
                 break; // The other side no longer reads.
-            rest = rest.Slice(piece.End);
         }
-        _plaintext.Reader.AdvanceTo(read.Buffer.End);
-    }
-
-    private static ReadOnlySpan<byte> Contiguous(in ReadOnlySequence<byte> piece)
-    {
-        if (piece.IsSingleSegment)
-            return piece.FirstSpan;
-        byte[] record = t_record ??= new byte[SslSession.RecordBytes];
-        piece.CopyTo(record);
-        return record.AsSpan(0, (int)piece.Length);
+        ArrayPool<byte>.Shared.Return(record);
     }
 }

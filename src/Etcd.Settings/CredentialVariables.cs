@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
@@ -7,12 +6,10 @@ namespace Etcd.Settings;
 /// <c>VAULT_TOKEN=%d/token</c>. systemd itself passes credentials only as files.</summary>
 public static class CredentialVariables
 {
-    private static readonly ConcurrentDictionary<string, string> s_references = new(StringComparer.Ordinal);
-
     public static IEnumerable<string> Names => ServiceVariables.Secrets.Concat(ServiceVariables.Paths);
 
     /// <summary>What a variable of this process was set to before it was loaded. Null if that was not a credential.</summary>
-    public static string? ReferenceOf(string name) => s_references.GetValueOrDefault(name);
+    public static string? ReferenceOf(string name) => SystemdCredential.LoadedVariables.GetValueOrDefault(name);
 
     /// <summary>Loads all of them from the credentials that systemd has given this process.</summary>
     /// <inheritdoc cref="Resolve" path="/exception"/>
@@ -30,7 +27,7 @@ public static class CredentialVariables
         if (Environment.GetEnvironmentVariable(name) is not { } reference || SystemdCredential.NameIn(reference) is null)
             return;
         Environment.SetEnvironmentVariable(name, Resolve(name, reference, findCredential));
-        s_references[name] = reference;
+        SystemdCredential.LoadedVariables[name] = reference;
     }
 
     /// <returns>For a credential, its content if the variable is a secret, and otherwise its path. Other values stay as they are.</returns>

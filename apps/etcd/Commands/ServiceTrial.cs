@@ -64,8 +64,7 @@ internal static class ServiceTrial
             }
             catch (SettingsException failure)
             {
-                broken.Add(new(failure.Message, "put your copy of that secret into /run/secret, and run: systemd-creds encrypt "
-                    + $"--with-key=host+tpm2 --name={credential.Name} /run/secret {credential.Path} && chmod 644 {credential.Path}"));
+                broken.Add(new(failure.Message, SystemdCredential.BindingStep(credential.Name, credential.Path)));
             }
         }
         return broken;

@@ -46,7 +46,6 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         }
         AddVariablesOfShell();
         BindSecretsOfShell();
-        WarnOfPlainSecrets();
         foreach ((string name, string value) in cluster.Variables.Where(each => IsNeeded(each.Key) && !file.Values.ContainsKey(each.Key)))
             file.Set(name, value);
     }
@@ -79,7 +78,7 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         foreach (string name in names)
         {
             if (shell.GetValueOrDefault(name) is { Length: > 0 } value && Offer(name, ToStored(name, value), "this shell's"))
-                copied.Add(name);
+                copied.Add(tpm is not null && TpmSecrets.CanBind(name) ? $"{name} (as a credential)" : name);
         }
         if (copied.Count > 0)
             run.Note($"note: {file.Path} gets {string.Join(", ", copied)} from this shell");
@@ -99,18 +98,10 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         foreach (string name in shell.Keys.Where(TpmSecrets.CanBind).Where(IsStored))
         {
             // The secret of another login would not fit the stored key id.
-            if (OutsideService.Of(name)!.Login.All(IsStored))
+            if (OutsideService.Of(name)!.Login.FirstOrDefault(part => !IsStored(part)) is { } other)
+                run.Note($"note: {file.Path} keeps its login, whose {other} differs from this shell's; to change it, correct that line");
+            else
                 tpm?.BindVariable(name, shell[name]);
-        }
-    }
-
-    private void WarnOfPlainSecrets()
-    {
-        string[] plain = [.. file.Values.Keys.Where(name => ServiceVariables.IsPlainSecret(name, file.Values[name]))];
-        if (plain.Length > 0 && (tpm is not null || folder.SealsKeys))
-        {
-            run.Note($"warning: {file.Path} has {string.Join(", ", plain)} in plain text, so a thief of this disk could use it; "
-                + "bind a new one to the TPM (docs/secure/sealed-keys.md#the-tpm)");
         }
     }
 

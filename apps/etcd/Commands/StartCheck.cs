@@ -30,6 +30,7 @@ internal static class StartCheck
     {
         var warnings = new WarningSink();
         var log = new Logger(warnings, LogLevel.Warn, TimeProvider.System);
+        WarnOfPlainSecrets(options, log);
         var key = Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken);
         Task[] checks =
         [
@@ -101,6 +102,15 @@ internal static class StartCheck
         if (IsRunning(options))
             throw new BootException(Effect, "unless you want that, remove it from the settings before the member restarts");
         log.Warn(Effect);
+    }
+
+    private static void WarnOfPlainSecrets(ServerOptions options, Logger log)
+    {
+        foreach (string name in options.SealsKeys == true ? ServiceVariables.Secrets : [])
+        {
+            if (Environment.GetEnvironmentVariable(name) is [_, ..] && CredentialVariables.ReferenceOf(name) is null)
+                log.Warn($"{name} is set in plain text, which sealing does not protect; see docs/secure/sealed-keys.md#the-tpm");
+        }
     }
 
     private static void CheckRenewal(ServerOptions options)

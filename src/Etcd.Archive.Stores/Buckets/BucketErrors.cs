@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Networking.Dialling;
 
@@ -31,7 +32,7 @@ internal abstract class BucketErrors
         text is { Length: > 0 and <= 64 } && text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
     public static ArchiveException Unavailable(string message, string fix, Exception? cause = null) =>
-        new(ArchiveError.Unavailable, message, fix, cause);
+        new(ArchiveError.Unavailable, message, SystemdCredential.CompleteFix(fix), cause);
 
     public ArchiveException Explain(Exception error) => ExplainResponse(error) ?? error switch
     {

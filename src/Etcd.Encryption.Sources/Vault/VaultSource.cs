@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Etcd.Encryption.Sources.Files;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Encryption.Sources.Vault;
 
@@ -82,7 +83,8 @@ internal sealed partial class VaultSource : IOperatorSource
             401 or 403 when !_vault.HasToken => Invalid.Key(
                 $"{_vault} needs a token for {Location}", $"set VAULT_TOKEN, or write {Location}?token-file=PATH"),
             401 or 403 => Invalid.Key(
-                $"{_vault} denies the use of {Location} ({said})", $"give a token that has not expired and has the policy {policy}"),
+                $"{_vault} denies the use of {Location} ({said})",
+                SystemdCredential.CompleteFix($"in VAULT_TOKEN or a file, give a token that has not expired and has the policy {policy}")),
             404 => Invalid.Key(
                 $"{_vault} has no transit engine at {_mount}/ ({said})",
                 $"check the name and VAULT_NAMESPACE; for a new engine, run vault secrets enable -path={_mount} transit"),

@@ -53,6 +53,9 @@ public sealed class TpmTests
         until /given/etcdctl archive status | grep 'status *healthy'; do sleep 0.2; done
         /given/etcdutl archive verify s3://backups/a
         /given/etcdctl member invite b >said; says '--tpm etcd1-'
+        echo typo | systemd-creds encrypt --with-key=host --name=AWS_SECRET_ACCESS_KEY - /etc/etcd/AWS_SECRET_ACCESS_KEY.cred
+        fails /given/etcdutl archive list s3://backups/a
+        echo $secret | sh -c "$(grep -o 'systemd-creds .*cred' said)"; /given/etcdutl archive list s3://backups/a
         echo broken >/etc/etcd/AWS_SECRET_ACCESS_KEY.cred
         fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /etc/etcd/AWS_SECRET_ACCESS_KEY.cred'
         """,

@@ -33,7 +33,9 @@ internal sealed class ManagedMember
             new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, Gate);
         CertificateHealth.Declare(
-            member, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
+            member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
+        CertificateHealth.DeclareChain(
+            member.Health, keeper, () => member.Cluster.Current.Members.FirstOrDefault(other => member.LacksCompanyRoot(other.Id))?.Name);
         jobs.Every(lifetime, ListUpkeep.Interval, "list of certified keys", upkeep.RunOnceAsync);
     }
 

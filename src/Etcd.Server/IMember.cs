@@ -98,6 +98,9 @@ public interface IMember
     /// <summary>Whether some member may run a release of Go's etcd before that one. A member that does not respond may.</summary>
     bool MayHaveGoBefore(ClusterVersion release);
 
+    /// <summary>Whether another member ran with <c>--seal-keys</c> when it last responded.</summary>
+    bool HasPeerThatSealsKeys { get; }
+
     /// <summary>Whether another member is known to run a release without support for a company's root.</summary>
     bool LacksCompanyRoot(ulong memberId);
 

@@ -284,7 +284,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, clock);
+            options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, clock)
+        {
+            SealsKeys = options.ResealKeys is not null,
+        };
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -468,6 +471,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public bool HasGoMember => _capabilities.HasGoMember;
 
     public bool MayHaveGoBefore(ClusterVersion release) => _capabilities.MayHaveGoBefore(release);
+
+    public bool HasPeerThatSealsKeys => _capabilities.AnyHas(Feature.SealsKeys);
 
     public bool LacksCompanyRoot(ulong memberId) => _capabilities.Supports(memberId, Feature.CompanyRoot) == false;
 

@@ -30,9 +30,10 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     public Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, answers => answers.LeaseTimeToLiveHereAsync(leaseId, withKeys, CancellationToken.None).AsTask(), cancellationToken);
 
-    public Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken) => AskAsync(
-        peerUrl, async answers => network.At(peerUrl)!.AsGo is null ? await answers.LeaseBatchHereAsync(batch, default) : null,
-        cancellationToken);
+    public Task<LeaseBatchResponse?> LeaseBatchAsync(string peerUrl, LeaseBatchRequest batch, CancellationToken cancellationToken) =>
+        AskAsync(
+            peerUrl, async answers => network.At(peerUrl)!.AsGo is null ? await answers.LeaseBatchHereAsync(batch, default) : null,
+            cancellationToken);
 
     public Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, answers => answers.PromoteHereAsync(memberId, token, CancellationToken.None).AsTask(), cancellationToken);

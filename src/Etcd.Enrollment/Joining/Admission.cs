@@ -160,7 +160,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         if (request.CanSeal)
             return;
         const string Upgrade = "upgrade etcd on that machine, and repeat the command";
-        if (options.Files.Protection.Seals)
+        if (_inviter.NewcomersSeal)
             throw new JoinException("the cluster seals its keys, and the new member's release would store them in plain text", Upgrade);
         // The same release has brought both features.
         if (authority.AwaitsCompany || authority.Trusted.Any(static set => set.Client.Company is not null))
@@ -339,6 +339,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         response.Authority = (await ReadAuthorityAsync()).ToText();
         ClusterSettings shared = ReadSettings();
         response.Settings.Add(shared.Flags);
+        if (_inviter.NewcomersSeal)
+            response.Settings["seal-keys"] = "true";
         response.Variables.Add(shared.Variables);
         response.WrappedKey = shared.WrappedKey;
         if (withFiles)

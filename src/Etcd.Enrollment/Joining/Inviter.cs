@@ -22,6 +22,9 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
 
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
+    /// <summary>While a cluster is sealed member by member, one without the setting goes by the others.</summary>
+    internal bool NewcomersSeal => Files.Protection.Seal?.IsOn ?? member.HasPeerThatSealsKeys;
+
     /// <inheritdoc cref="MemberPki.JoinFlags"/>
     internal string JoinFlags { get; init; } = "";
 
@@ -44,7 +47,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         return new InviteResponse
         {
             Token = token,
-            JoinFlags = Files.Protection.Seals ? $"--seal-keys {JoinFlags}".TrimEnd() : JoinFlags,
+            JoinFlags = NewcomersSeal ? $"--seal-keys {JoinFlags}".TrimEnd() : JoinFlags,
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
         };
@@ -60,11 +63,9 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
 
     private async Task<string> SignAsync(string name, DateTimeOffset expires, ClusterView cluster, ulong replacedId, bool isRejoin)
     {
-        // Joins at the same time should meet at one member, which decides them one after the other. But a new member takes
-        // its settings from that one, and the leader may not seal its keys yet.
-        ulong first = Files.Protection.Seals && !isRejoin ? member.MemberId : member.LeaderId;
+        // Joins at the same time should meet at one member, which decides them one after the other.
         IEnumerable<StoredMember> contacts = cluster.Members.Where(other => other.Id != replacedId && other.IsStarted)
-            .OrderByDescending(other => (_vacancy.IsUp(other), other.Id == first));
+            .OrderByDescending(other => (_vacancy.IsUp(other), other.Id == member.LeaderId));
         string[] addresses = [.. AddressesOf(contacts.SelectMany(static other => other.PeerUrls)).Take(MaxAddresses)];
         if (addresses.Length == 0)
         {

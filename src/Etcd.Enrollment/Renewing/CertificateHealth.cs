@@ -2,7 +2,6 @@ using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Managed;
-using Etcd.Server;
 
 namespace Etcd.Enrollment.Renewing;
 
@@ -12,15 +11,30 @@ internal static class CertificateHealth
     private static readonly string[] s_request = ["pki", "rotate", "--ca-request", "ca.csr"];
 
     public static void Declare(
-        IMember member, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
+        HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
         Func<IReadOnlyList<OverdueClient>> overdue, Func<IEnumerable<ClientRole>> clients)
     {
-        HealthChecks health = member.Health;
         health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper), new SharedRefresh(keeper.Check).RunAsync);
         health.Add("certificates-rotation", HealthRisk.Security, () => Rotation(keeper, list()));
-        health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper).Concat(Company(keeper, member)));
+        health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper).Concat(Company(keeper)));
         health.Add("certificates-clients", HealthRisk.Clients, () => Clients(overdue(), list()));
         health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()).Concat(Unlisted(keeper, list(), clients())));
+    }
+
+    /// <param name="findEarlier">The name of a member whose release does not support a company's root; null if there is none.</param>
+    public static void DeclareChain(HealthChecks health, CertificateKeeper keeper, Func<string?> findEarlier) =>
+        health.Add("certificates-chain", HealthRisk.Clients, () => Chain(keeper, findEarlier()));
+
+    private static IEnumerable<HealthProblem> Chain(CertificateKeeper keeper, string? earlier)
+    {
+        if (keeper.Authority?.Current.Client.Company is not null && earlier is not null)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "has a peer that clients reject if they trust only the company's root")
+            {
+                Cause = $"{earlier} runs a release that does not send the chain",
+                Fix = "upgrade it",
+            };
+        }
     }
 
     private static IEnumerable<HealthProblem> Renewal(CertificateKeeper keeper)
@@ -54,17 +68,8 @@ internal static class CertificateHealth
         }
     }
 
-    private static IEnumerable<HealthProblem> Company(CertificateKeeper keeper, IMember member)
+    private static IEnumerable<HealthProblem> Company(CertificateKeeper keeper)
     {
-        if (keeper.Authority?.Current.Client.Company is not null
-            && member.Cluster.Current.Members.FirstOrDefault(other => member.LacksCompanyRoot(other.Id)) is { } earlier)
-        {
-            yield return new HealthProblem(HealthLevel.Error, "has a peer that clients reject if they trust only the company's root")
-            {
-                Cause = $"{earlier.Name} runs a release that does not send the chain",
-                Fix = "upgrade it, or leave the root with etcdctl pki rotate --self-signed",
-            };
-        }
         if (keeper.CompanyExpiry is { } day)
         {
             yield return Run(

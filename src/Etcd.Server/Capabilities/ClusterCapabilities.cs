@@ -38,6 +38,10 @@ internal sealed class ClusterCapabilities(
     public bool HasGoMemberFrom(ClusterVersion release) =>
         Others.Any(member => _findings.GetValueOrDefault(member.Id)?.Program is { Features: null } go && go.MinorVersion >= release);
 
+    /// <summary>Some member had the feature when it last responded.</summary>
+    public bool AnyHas(Feature feature) =>
+        Others.Any(member => _findings.GetValueOrDefault(member.Id)?.Program is { } program && feature.IsSupportedBy(program));
+
     /// <summary>A member that has not responded since this one started, in a cluster of that version.</summary>
     public StoredMember? FindUnknownAt(ClusterVersion version) => cluster.Current.Version == version
         ? Others.FirstOrDefault(member => member.IsStarted && _findings.GetValueOrDefault(member.Id)?.Program is null)

@@ -29,6 +29,9 @@ internal sealed record Feature(string Name)
     /// <summary>Sends the chain to a company's root with its server certificate.</summary>
     public static readonly Feature CompanyRoot = new("company-root");
 
+    /// <summary>Runs with <c>--seal-keys</c>. That is a setting, so it is not in <see cref="Own"/>.</summary>
+    public static readonly Feature SealsKeys = new("seals-keys");
+
     /// <summary>What this build supports.</summary>
     public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts, LeaseBatches, CompanyRoot];
 

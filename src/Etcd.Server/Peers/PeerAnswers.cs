@@ -24,6 +24,8 @@ internal sealed class PeerAnswers(
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(5);
 
+    public bool SealsKeys { get; init; }
+
     public ulong ClusterId => clusterId;
 
     public IReadOnlyList<StoredMember> Members => rooms.Cluster.Current.Members;
@@ -33,7 +35,7 @@ internal sealed class PeerAnswers(
         rooms.Cluster.Current.Version?.ToString() ?? "not_decided",
         StorageVersion.Reported(new(rooms.Backend), rooms.Cluster.Current))
     {
-        Features = [.. Feature.Own.Select(static feature => feature.Name)],
+        Features = [.. Feature.Own.Concat(SealsKeys ? [Feature.SealsKeys] : []).Select(static feature => feature.Name)],
     };
 
     public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;

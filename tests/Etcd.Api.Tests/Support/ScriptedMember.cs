@@ -107,6 +107,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public bool MayHaveGoBefore(ClusterVersion release) => false;
 
+    public bool HasPeerThatSealsKeys => false;
+
     public bool LacksCompanyRoot(ulong memberId) => false;
 
     public long MinimumLeaseSeconds => throw NotScripted();

@@ -113,7 +113,7 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
-    public async Task Join_InvitedByAMemberThatSeals_SealsAlthoughTheLeaderDoesNot()
+    public async Task Join_ToAPartlySealedCluster_SealsAlthoughTheLeaderDoesNot()
     {
         await _site.InitAsync("a", 1, "$KEY");
         await _site.RunAsync($"{Join("b", 2)} --seal-keys");

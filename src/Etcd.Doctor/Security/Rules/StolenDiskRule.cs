@@ -22,7 +22,8 @@ internal static class StolenDiskRule
             "end the old copies: etcdctl pki rotate (under a company's root, with --ca-request FILE), etcdctl pki retire, "
                 + "a restart of each member, and new keys for audit log and tokens"),
         (Kind.StrayKey, "use other keys", "take the other keys off this machine"),
-        (Kind.BucketLogin, "read, change or delete the backups", "use the machine's identity for the bucket, or bind a new secret to a TPM"),
+        (Kind.BucketLogin, "read, change or delete the backups",
+            "use the machine's identity for the bucket, or bind a new secret to a TPM"),
     ];
 
     public static Rule Rule { get; } = new("stolen-disk", "A stolen disk opens nothing", [], static cluster => cluster.Each(Judge));

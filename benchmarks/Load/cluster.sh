@@ -1,9 +1,11 @@
-# Sourced by `cluster`, `everyday`, `kubernetes`, `large`, `quiet` and `sick`, after members.sh.
+# Sourced by `cluster`, `everyday`, `kubernetes`, `large`, `leases`, `quiet`, `sick` and `upstream`, after members.sh.
 # Starts and stops the members of one cluster, in the folder $work.
 # shellcheck shell=bash
 
 work=$(mktemp -d)
-pids=() clients=() peers=() groups=()
+pids=() clients=() peers=() groups=() http_ports=()
+# 1 gives HTTP a port of its own, with which Go's etcd serves gRPC over TLS faster.
+http_apart=
 trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 2>/dev/null || true
   stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
 
@@ -30,7 +32,7 @@ use_mutual_tls() {
 get() {
   local files=()
   if [ $scheme = https ]; then files=(--cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"); fi
-  curl -fs ${files[@]+"${files[@]}"} "$scheme://$(endpoint "$1")$2"
+  curl -fs ${files[@]+"${files[@]}"} "$scheme://127.0.0.1:${http_ports[$1]:-${clients[$1]}}$2"
 }
 
 # limit_memory COUNT GIGABYTES: for each of so many members. Needs root, and makes cgroups below $CGROUP or this shell's.
@@ -64,10 +66,12 @@ stop() {
 
 # launch N STATE: starts member N of $members; sets pids[N].
 launch() {
+  if [ -n "$http_apart" ]; then http_ports[$1]=$(free_port); fi
   within_limit "$1" "$program" --data-dir "$work/member$1" --name "m$1" \
     --quota-backend-bytes 8589934592 --log-level error ${flags[@]+"${flags[@]}"} ${tls_flags[@]+"${tls_flags[@]}"} \
     --listen-client-urls "$scheme://127.0.0.1:${clients[$1]}" --advertise-client-urls "$scheme://127.0.0.1:${clients[$1]}" \
     --listen-peer-urls "$scheme://127.0.0.1:${peers[$1]}" --initial-advertise-peer-urls "$scheme://127.0.0.1:${peers[$1]}" \
+    ${http_apart:+"--listen-client-http-urls=$scheme://127.0.0.1:${http_ports[$1]}"} \
     --initial-cluster "$members" --initial-cluster-state "$2" >>"$work/log$1" 2>&1 &
   pids[$1]=$!
 }

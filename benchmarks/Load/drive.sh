@@ -1,4 +1,4 @@
-# Sourced by `everyday`, `quiet` and `sick`, which set $cases first.
+# Sourced by `everyday`, `leases`, `quiet`, `sick` and `upstream`, which set $cases first.
 # It checks their arguments and programs, and runs the loads of `Load everyday`.
 # shellcheck shell=bash
 source benchmarks/Load/members.sh

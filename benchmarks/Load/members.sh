@@ -116,8 +116,8 @@ print_table() {
   versions
   echo "Medians of the rounds; the ratio is the median of the rounds' ratios."
   echo
-  echo '| Measure (↑: more is better) | theirs | ours | ours ÷ theirs | rounds |'
-  echo '|---|---:|---:|---:|---:|'
+  echo '| Measure (↑: more is better) | theirs | ours | ours ÷ theirs | rounds | lowest and highest ratio |'
+  echo '|---|---:|---:|---:|---:|---:|'
   touch "$work/theirs"
   awk -F '\t' '
     function median(values, row, count,   i, j, sorted, held) {
@@ -126,6 +126,7 @@ print_table() {
         for (j = i - 1; j > 0 && sorted[j] + 0 > held + 0; j--) sorted[j + 1] = sorted[j]
         sorted[j + 1] = held
       }
+      spread = count < 2 ? "–" : sprintf("%.2f to %.2f", sorted[1], sorted[count])
       return sorted[int((count + 1) / 2)]
     }
     FILENAME == ARGV[1] { theirs[$1, ++their_rounds[$1]] = $2; next }
@@ -134,9 +135,10 @@ print_table() {
       for (r = 1; r <= row_count; r++) {
         row = rows[r]; compared = 0
         for (i = 1; i <= rounds[row]; i++) if (theirs[row, i] > 0) ratios[row, ++compared] = ours[row, i] / theirs[row, i]
-        ratio = median(ratios, row, compared)
+        ratio = median(ratios, row, compared); ratio_spread = spread
         ratio = compared == 0 ? "–" : sprintf(ratio > 0 && ratio < 0.01 ? "%.1g" : "%.2f", ratio)
-        printf "| %s | %s | %s | %s | %d |\n", row, median(theirs, row, their_rounds[row]), median(ours, row, rounds[row]), ratio, rounds[row]
+        printf "| %s | %s | %s | %s | %d | %s |\n",
+          row, median(theirs, row, their_rounds[row]), median(ours, row, rounds[row]), ratio, rounds[row], ratio_spread
       }
     }' "$work/theirs" "$work/ours"
 }

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Leases;
 using Etcd.Server.Peers;
 
@@ -96,8 +97,10 @@ internal sealed class LeaseBatches(Func<LeaseBatchRequest, CancellationToken, Ta
             if (response.Results.Count != request.Calls.Count)
                 throw new PeerCallException($"the leader has {response.Results.Count} results for {request.Calls.Count} lease calls");
             // The callers continue on this thread, so their next calls gather in one batch.
+            WorkBatch.Begin();
             foreach ((Caller caller, LeaseResult result) in batch.Callers.Zip(response.Results))
                 caller.TrySetResult(result);
+            WorkBatch.End();
         }
         catch (Exception failure)
         {

@@ -81,6 +81,15 @@ public sealed class ServiceTests
         only_its_key_passes; kill $member; wait; only_its_key_passes
         """);
 
+    [Fact]
+    public void Check_BeforeUnsealingOnAFullDisk_Fails() => Run("""
+        mount -t tmpfs -o size=1m small /srv; openssl rand -hex 32 >key
+        /given/etcd init --name a --address 127.0.0.1 --dir /srv/a --seal-keys --encryption-key file:key
+        sed -i 's/^seal-keys.*/seal-keys: false/' /srv/a/etcd.yaml; /given/etcd check --config-file /srv/a/etcd.yaml
+        fails cp /dev/urandom /srv/filler
+        fails /given/etcd check --config-file /srv/a/etcd.yaml; says 'could not unseal'
+        """);
+
     internal static void Run(string script, params string[] tools) => ScratchMachine.Run(
         Path.GetDirectoryName(OurProgram.Native("etcd"))!,
         $$"""

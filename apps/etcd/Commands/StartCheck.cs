@@ -141,8 +141,10 @@ internal static class StartCheck
         if (options.SealsKeys is not null && KeeperSetup.PkiOf(options, Logger.None) is { } pki)
         {
             var files = new MemberKeyFiles(pki);
-            files.Unlock(cancellationToken);
+            string[] sealedFiles = [.. files.Unlock(cancellationToken).Select(static file => file.Path)];
             files.CheckPairs();
+            if (options.SealsKeys == false && sealedFiles.FirstOrDefault(LacksRoomForACopy) is { } path)
+                throw new BootException($"the next start could not unseal {path}, because its disk is full", "make room on that disk");
         }
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
@@ -155,6 +157,9 @@ internal static class StartCheck
             // The check of the data directory reports that, with its fix.
         }
     }
+
+    private static bool LacksRoomForACopy(string path) =>
+        RealFileSystem.Instance.FreeBytes(new FileInfo(path).DirectoryName!) < new FileInfo(path).Length;
 
     private static async Task CheckArchiveAsync(ServerOptions options, CancellationToken cancellationToken)
     {

@@ -169,7 +169,7 @@ public sealed class SealedKeysTests : IDisposable
     public async Task SealedCopyOfTheCas_StaysSealedInARestore_AndCheckFindsItsDamage()
     {
         await _site.InitAsync("a", 1, "$KEY --seal-keys");
-        await _site.RunAsync($"{As("a", "snapshot save s.db")} && mkdir -p a/b/c/d/e && touch a/b/c/d/e/root.p12");
+        await _site.RunAsync($"{As("a", "snapshot save s.db")} && mkdir -p a/b/c/d/e && echo store >a/b/c/d/e/root.p12");
         await _site.FailAsync(As("a", "doctor --security"), $"other keys ({_site.PathOf("a/b/c/d/e/root.p12")})");
         await _site.StopAsync("a");
 

@@ -8,8 +8,12 @@ public static class CredentialVariables
 {
     public static IEnumerable<string> Names => ServiceVariables.Secrets.Concat(ServiceVariables.Paths);
 
+    /// <summary>Whether a variable is a secret, or names a file with a secret that does not change by itself.</summary>
+    public static bool HoldsSecret(string name) =>
+        ServiceVariables.IsSecret(name) || name is "AWS_SHARED_CREDENTIALS_FILE" or "GOOGLE_APPLICATION_CREDENTIALS" or "VAULT_CLIENT_KEY";
+
     /// <summary>What a variable of this process was set to before it was loaded. Null if that was not a credential.</summary>
-    public static string? ReferenceOf(string name) => SystemdCredential.LoadedVariables.GetValueOrDefault(name);
+    public static string? ReferenceOf(string name) => SystemdCredential.LoadedVariables.GetValueOrDefault(name)?.Reference;
 
     /// <summary>Loads all of them from the credentials that systemd has given this process.</summary>
     /// <inheritdoc cref="Resolve" path="/exception"/>
@@ -24,10 +28,11 @@ public static class CredentialVariables
     /// <inheritdoc cref="Resolve" path="/exception"/>
     public static void Load(string name, Func<string, string?> findCredential)
     {
-        if (Environment.GetEnvironmentVariable(name) is not { } reference || SystemdCredential.NameIn(reference) is null)
+        if (Environment.GetEnvironmentVariable(name) is not { } reference || SystemdCredential.NameIn(reference) is not { } credential)
             return;
         Environment.SetEnvironmentVariable(name, Resolve(name, reference, findCredential));
-        SystemdCredential.LoadedVariables[name] = reference;
+        IReadOnlyList<string> login = HoldsSecret(name) ? OutsideService.Of(name)!.Login : [];
+        SystemdCredential.LoadedVariables[name] = new LoadedVariable(reference, [name, .. login], () => HowToChange(credential));
     }
 
     /// <returns>For a credential, its content if the variable is a secret, and otherwise its path. Other values stay as they are.</returns>
@@ -48,4 +53,9 @@ public static class CredentialVariables
             ? secret
             : throw new SettingsException($"the credential {credential} must hold only the value of {name}, on one line");
     }
+
+    /// <summary>Root's commands and the trial of <c>etcd check</c> have the credentials of the usual unit, but run outside it.</summary>
+    private static string HowToChange(string credential) =>
+        (UnitCredential.FindOwn(credential) ?? ServiceUnit.FindCredential(ServerLaunch.UsualUnit, credential))?.HowToChange()
+            ?? $"replace the file from which the unit loads {credential}";
 }

@@ -38,6 +38,11 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
         }
     }
 
+    /// <summary>The step that gives it another content. The secret of an encrypted one is in no file meanwhile.</summary>
+    public string HowToChange() => !IsEncrypted ? $"replace {Path}"
+        : "run this as root, with the secret as its input (a pipe, or paste it and press Ctrl-D): systemd-creds encrypt "
+            + $"--with-key={(NeedsTpm() == false ? "host" : "host+tpm2")} --name={Name} - {Path} && chmod 644 {Path}";
+
     /// <summary>Needs root.</summary>
     /// <exception cref="SettingsException">systemd cannot decrypt it.</exception>
     public byte[] Decrypt()

@@ -64,7 +64,7 @@ internal static class ServiceTrial
             }
             catch (SettingsException failure)
             {
-                broken.Add(new(failure.Message, SystemdCredential.BindingStep(credential.Name, credential.Path)));
+                broken.Add(new(failure.Message, credential.HowToChange()));
             }
         }
         return broken;

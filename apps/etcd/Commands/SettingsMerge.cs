@@ -78,14 +78,16 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         foreach (string name in names)
         {
             if (shell.GetValueOrDefault(name) is { Length: > 0 } value && Offer(name, ToStored(name, value), "this shell's"))
-                copied.Add(tpm is not null && TpmSecrets.CanBind(name) ? $"{name} (as a credential)" : name);
+                copied.Add(Binds(name) ? $"{name} (as a credential)" : name);
         }
         if (copied.Count > 0)
             run.Note($"note: {file.Path} gets {string.Join(", ", copied)} from this shell");
     }
 
+    private bool Binds(string variable) => tpm is not null && CredentialVariables.HoldsSecret(variable);
+
     private string ToStored(string variable, string value) => SystemdCredential.NameIn(value) is not null ? value
-        : tpm is not null && TpmSecrets.CanBind(variable) ? TpmSecrets.ReferenceTo(variable)
+        : Binds(variable) ? TpmSecrets.ReferenceTo(variable)
         : ServiceVariables.Paths.Contains(variable) ? Path.GetFullPath(value)
         : value;
 
@@ -95,11 +97,12 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         Dictionary<string, string> shell = run.Terminal.Environment
             .Where(static each => each.Value.Length > 0 && SystemdCredential.NameIn(each.Value) is null).ToDictionary();
         bool IsStored(string name) => !shell.TryGetValue(name, out string? value) || file.Has(name, ToStored(name, value));
-        foreach (string name in shell.Keys.Where(TpmSecrets.CanBind).Where(IsStored))
+        string Remedy(string name) => Binds(name) ? "bind it as docs/secure/sealed-keys.md#the-tpm shows" : "correct that line";
+        foreach (string name in shell.Keys.Where(CredentialVariables.HoldsSecret).Where(IsStored))
         {
             // The secret of another login would not fit the stored key id.
             if (OutsideService.Of(name)!.Login.FirstOrDefault(part => !IsStored(part)) is { } other)
-                run.Note($"note: {file.Path} keeps its login, whose {other} differs from this shell's; to change it, correct that line");
+                run.Note($"note: {file.Path} keeps its login, whose {other} differs from this shell's; to change it, {Remedy(other)}");
             else
                 tpm?.BindVariable(name, shell[name]);
         }

@@ -21,15 +21,10 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
 
     private const string Scheme = "file:", KeyName = "encryption-key";
 
-    /// <summary>The variables that name a file with a secret that does not change by itself.</summary>
-    private static readonly string[] s_files = ["AWS_SHARED_CREDENTIALS_FILE", "GOOGLE_APPLICATION_CREDENTIALS", "VAULT_CLIENT_KEY"];
-
     private readonly Dictionary<UnitCredential, byte[]> _unsaved = [];
 
     public static Flag NewFlag() => Flag.Bool(
         FlagName, value: false, "bind the key of --encryption-key file:PATH, Vault's token and the bucket's secret to this machine's TPM");
-
-    public static bool CanBind(string variable) => ServiceVariables.IsSecret(variable) || s_files.Contains(variable);
 
     /// <summary>The value that a bound variable has in the settings.</summary>
     public static string ReferenceTo(string variable) => $"%d/{variable}";
@@ -71,7 +66,7 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
 
     public void BindVariable(string name, string value)
     {
-        bool isFile = s_files.Contains(name);
+        bool isFile = !ServiceVariables.IsSecret(name);
         Bind(name, Encoding.UTF8.GetBytes(isFile ? EnvironmentFile.ReadText(value) : value));
         if (isFile)
             WarnIfOnDisk(value);

@@ -34,7 +34,8 @@ internal sealed class GoogleErrors(BucketPlace place, string server) : BucketErr
         ("notFound", _) => Unavailable(
             $"{Server} has no bucket {place.Bucket}", $"correct the name, or create it: gcloud storage buckets create gs://{place.Bucket}"),
         (_, HttpStatusCode.Unauthorized) => Unavailable(
-            $"{Server} rejects the credentials: {status}", "check that the service account exists and is enabled"),
+            $"{Server} rejects the credentials: {status}",
+            $"check that the service account of {CredentialFile.PathVariable}, or of the machine, exists and is enabled"),
         ("accountDisabled", _) => Unavailable($"the project of the bucket {place.Bucket} is disabled", "check its billing account"),
         _ when IsLocked(error) => Locked(place.Url, status),
         (PolicyFailed, _) => Unavailable(

@@ -27,7 +27,7 @@ internal static class GoogleIdentity
                 issuer, $"check that the key in {CredentialFile.PathVariable} is not deleted or disabled, and this machine's clock",
                 ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", SignAssertion(file, now))),
             "authorized_user" => service.ExchangeAsync(
-                issuer, "log in again: gcloud auth application-default login",
+                issuer, $"renew any copy in {CredentialFile.PathVariable} after you log in again: gcloud auth application-default login",
                 ("grant_type", "refresh_token"), ("refresh_token", file.Required("refresh_token")),
                 ("client_id", file.Required("client_id")), ("client_secret", file.Required("client_secret"))),
             "external_account" => ExternalAccount.FetchAsync(service, file),

@@ -11,8 +11,8 @@ public static class SystemdCredential
     /// <summary>systemd expands none of them in an EnvironmentFile, where the packaged unit has its settings.</summary>
     private static readonly string[] s_prefixes = [$"${FolderVariable}/", $"${{{FolderVariable}}}/", "%d/"];
 
-    /// <summary>The variables of this process that were read from a credential, each with the path that it was set to.</summary>
-    public static ConcurrentDictionary<string, string> LoadedVariables { get; } = new(StringComparer.Ordinal);
+    /// <summary>The variables of this process that were read from a credential, by name.</summary>
+    public static ConcurrentDictionary<string, LoadedVariable> LoadedVariables { get; } = new(StringComparer.Ordinal);
 
     /// <returns>Null for an ordinary path.</returns>
     public static string? NameIn(string path) =>
@@ -26,14 +26,9 @@ public static class SystemdCredential
     public static string FixFor(string name) =>
         $"add LoadCredential={name}:PATH or LoadCredentialEncrypted={name}:PATH to the unit; outside it, give the file's own path";
 
-    /// <summary>How to make a credential again. The secret is in no file meanwhile.</summary>
-    public static string BindingStep(string name, string file) => "run this as root, with the secret as its input (a pipe, or paste it "
-        + $"and press Ctrl-D): systemd-creds encrypt --with-key=host+tpm2 --name={name} - {file} && chmod 644 {file}";
-
-    /// <summary>Completes a fix that names a variable from a credential, so that nobody writes the secret into the settings.</summary>
+    /// <summary>Completes a fix for a login that has a part in a credential, so that nobody writes the secret into the settings.</summary>
     public static string CompleteFix(string fix) => fix + string.Concat(
         from variable in LoadedVariables
-        where fix.Contains(variable.Key, StringComparison.Ordinal) && NameIn(variable.Value) == variable.Key
-        select $". {variable.Key} is a credential, which a member reads at its start. To change it, "
-            + BindingStep(variable.Key, $"/etc/etcd/{variable.Key}.cred"));
+        where variable.Value.Related.Any(name => fix.Contains(name, StringComparison.Ordinal))
+        select $". {variable.Key} is a credential, which a member reads at its start. To change it, {variable.Value.HowToChange()}");
 }

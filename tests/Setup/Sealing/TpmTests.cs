@@ -39,6 +39,14 @@ public sealed class TpmTests
         """);
 
     [Fact]
+    public void Init_WithAnotherLoginInTheShell_DoesNotAdviseToWriteItsSecret() => Run("""
+        start_tpm; export AWS_ENDPOINT_URL=http://127.0.0.1:9 AWS_EC2_METADATA_DISABLED=true AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b
+        bound --archive-url s3://backups/a --ca-request ca.csr
+        AWS_SESSION_TOKEN=c bound --archive-url s3://backups/a --ca-request ca.csr 2>said
+        says 'AWS_SESSION_TOKEN differs.*to change it, bind it'
+        """);
+
+    [Fact]
     public void Init_BindsVaultsTokenAndTheBucketsSecret_ForTheMemberAndForRoot() => Run("""
         start_tpm; secret=$(openssl rand -hex 16); mkdir -p /srv/minio/backups
         export AWS_EC2_METADATA_DISABLED=true
@@ -53,11 +61,13 @@ public sealed class TpmTests
         until /given/etcdctl archive status | grep 'status *healthy'; do sleep 0.2; done
         /given/etcdutl archive verify s3://backups/a
         /given/etcdctl member invite b >said; says '--tpm etcd1-'
-        echo typo | systemd-creds encrypt --with-key=host --name=AWS_SECRET_ACCESS_KEY - /etc/etcd/AWS_SECRET_ACCESS_KEY.cred
-        fails /given/etcdutl archive list s3://backups/a
+        echo typo | systemd-creds encrypt --with-key=host --name=bucket - /srv/bucket.cred
+        echo LoadCredentialEncrypted=bucket:/srv/bucket.cred >>/etc/systemd/system/etcd.service.d/AWS_SECRET_ACCESS_KEY.conf
+        sed -i s,%d/AWS_SECRET_ACCESS_KEY,%d/bucket, $conf
+        fails /given/etcdutl archive list s3://backups/a; says 'with-key=host --name=bucket - /srv/bucket.cred'
         echo $secret | sh -c "$(grep -o 'systemd-creds .*cred' said)"; /given/etcdutl archive list s3://backups/a
-        echo broken >/etc/etcd/AWS_SECRET_ACCESS_KEY.cred
-        fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /etc/etcd/AWS_SECRET_ACCESS_KEY.cred'
+        echo broken >/srv/bucket.cred
+        fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /srv/bucket.cred'
         """,
         RealTool.RequireFromConda("minio", "minio-server"), RealTool.RequireFromConda("vault", "vault"));
 

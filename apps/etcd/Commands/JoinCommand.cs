@@ -88,8 +88,9 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             ? "It stays a learner, because --standby-learners names it."
             : "It becomes a voter when it has started and caught up.";
         run.Terminal.Out.WriteLine($"Added {plan.Name} to the cluster as a learner. {future}");
-        await _setup.ReportChangeAsync(
-            invitation.MemberId, welcome is { WrappedKey.IsEmpty: false } ? FindWrongKey(welcome.WrappedKey) : null);
+        // A member that seals has opened the cluster's key already.
+        BootException? wrongKey = welcome is { WrappedKey.IsEmpty: false } && !Folder.SealsKeys ? FindWrongKey(welcome.WrappedKey) : null;
+        await _setup.ReportChangeAsync(invitation.MemberId, wrongKey);
     }
 
     /// <summary>The operator may have exported what was missing.</summary>
@@ -115,13 +116,16 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         }
     }
 
-    /// <summary>Keys that were sealed under a wrong key would be lost when the operator corrects it.</summary>
-    private void CheckSealingKey(JoinResponse welcome)
+    private void WriteCertificates(JoinResponse welcome)
     {
+        IEnumerable<string> endpoints =
+            welcome.Members.Where(static other => !other.IsLearner).SelectMany(static other => other.ClientURLs);
         try
         {
-            if (Folder.OpenFiles().Protection.Seals && !welcome.WrappedKey.IsEmpty)
+            // Keys that were sealed under a wrong key would be lost when the operator corrects it.
+            if (Folder.SealsKeys && !welcome.WrappedKey.IsEmpty)
                 OpenClusterKey(welcome.WrappedKey);
+            Folder.WriteCertificates(ClusterAuthority.Parse(welcome.Authority), welcome.MemberId, endpoints);
         }
         catch (KeyException failure)
         {
@@ -180,10 +184,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         own["initial-cluster-state"] = "existing";
         var shared = new ClusterSettings { Flags = welcome.Settings, Files = welcome.Files, Variables = welcome.Variables };
         _setup.ChangeSettings(merge => merge.Apply(own, shared));
-        CheckSealingKey(welcome);
-        IEnumerable<string> endpoints =
-            welcome.Members.Where(static other => !other.IsLearner).SelectMany(static other => other.ClientURLs);
-        Folder.WriteCertificates(ClusterAuthority.Parse(welcome.Authority), welcome.MemberId, endpoints);
+        WriteCertificates(welcome);
         string[] peers = [.. welcome.Members.SelectMany(static other => other.PeerURLs)];
         _setup.Finish(new MemberRecord(MemberStage.Joining, welcome.MemberId, peers));
         foreach (string warning in welcome.Warnings)

@@ -5,6 +5,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -49,7 +50,7 @@ internal sealed class MemberFolder
     /// <summary>Empty unless the settings give the write-ahead log a folder of its own.</summary>
     public string WalDirectory => Settings.Values.GetValueOrDefault("wal-dir", "");
 
-    public bool SealsKeys => Settings.Has(SharedSettings.SealKeys, "true");
+    public bool SealsKeys => FlagValues.ParseBool(Settings.Values.GetValueOrDefault(SharedSettings.SealKeys, "")) == true;
 
     public bool HasLog => LogFiles.Any();
 

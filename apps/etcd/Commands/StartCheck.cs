@@ -159,7 +159,7 @@ internal static class StartCheck
     }
 
     private static bool LacksRoomForACopy(string path) =>
-        RealFileSystem.Instance.FreeBytes(new FileInfo(path).DirectoryName!) < new FileInfo(path).Length;
+        RealFileSystem.Instance.LacksRoom(new FileInfo(path).DirectoryName!, new FileInfo(path).Length, out _);
 
     private static async Task CheckArchiveAsync(ServerOptions options, CancellationToken cancellationToken)
     {

@@ -62,23 +62,30 @@ internal sealed class LeaseBatches(Func<LeaseBatchRequest, CancellationToken, Ta
 
     private void SendIfDue()
     {
-        Batch batch;
+        while (TakeDue() is { } batch)
+        {
+            batch.Pause?.Dispose();
+            _ = SendAsync(batch);
+        }
+    }
+
+    /// <summary>Takes the first unsent batch if it may leave, and otherwise starts its pause.</summary>
+    private Batch? TakeDue()
+    {
         lock (_lock)
         {
-            if (_unsent.Count == 0)
-                return;
-            batch = _unsent[0];
+            if (_unsent is not [var batch, ..])
+                return null;
             if (_underWay == MaxUnderWay || (_latest is not null && !batch.HasPaused))
             {
                 batch.Pause ??= clock.CreateTimer(EndPause, batch, LongestPause, Timeout.InfiniteTimeSpan);
-                return;
+                return null;
             }
             _unsent.RemoveAt(0);
             _latest = batch;
             _underWay++;
+            return batch;
         }
-        batch.Pause?.Dispose();
-        _ = SendAsync(batch);
     }
 
     private void EndPause(object? batch)

@@ -47,6 +47,18 @@ public sealed class LeaseBatchesTests
     }
 
     [Fact]
+    public void SilentLeader_GetsTheBatchAfterAFullOne_WithoutAFurtherCall()
+    {
+        for (int id = 0; id < LeaseBatches.MaxCalls + 2; id++)
+            _ = AskAsync(id);
+
+        _clock.Advance(LeaseBatches.LongestPause);
+        _clock.Advance(LeaseBatches.LongestPause);
+
+        Assert.Equal(3, _sent.Reader.Count);
+    }
+
+    [Fact]
     public async Task Caller_ThatGivesUpOrGetsABadResponse_FailsNoOther()
     {
         using var impatient = new CancellationTokenSource();

@@ -233,8 +233,12 @@ internal sealed class SimMember
         Drive.Wipe();
         if (Managed is not null && Pod is null)
             Drive.Copy(old, ManagedMachine.Layout.Root);
-        (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
+        HasWrongData = true;
+        ForgetPromises();
     }
+
+    /// <summary>Its later lives need not keep the vote and the revision of the earlier ones.</summary>
+    public void ForgetPromises() => Promises = new PromiseChecker(Name, _findings);
 
     /// <summary>Before the first start: the disk gets the files that another machine has at this moment.</summary>
     public void CopyDiskOf(SimMember original)
@@ -354,7 +358,8 @@ internal sealed class SimMember
         if (MemberId != 0 && MemberId != Running.MemberId && (Pod is not null || Managed is not null))
         {
             Reached?.Add("rejoined under a new id");
-            (HasWrongData, Promises) = (Pod is not null, new PromiseChecker(Name, _findings));
+            HasWrongData = Pod is not null;
+            ForgetPromises();
         }
         (_hasStarted, _hasOpened, MemberId, BootFailure) = (true, true, Running.MemberId, null);
         Delays.RunStarted();

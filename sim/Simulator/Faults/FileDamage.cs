@@ -40,15 +40,16 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         return true;
     }
 
+    private string[] List(string folder, string extension) =>
+        [.. target.Disk.List(folder).Where(name => Path.GetExtension(name) == extension).Select(name => Path.Combine(folder, name))];
+
     private string Choose()
     {
-        string[] In(string folder, string extension) =>
-            [.. target.Disk.List(folder).Where(name => Path.GetExtension(name) == extension).Select(name => Path.Combine(folder, name))];
         // A log that has lost its newest segment may look like one that never had it (docs/recover/damage.md#limits).
         string[] others = chance.Below(10) switch
         {
-            0 => In(target.Options.LogDirectory, ".wal")[..^(kind == FaultKind.LostFile ? 1 : 0)],
-            1 => In(target.Options.SnapDirectory, ".snap"),
+            0 => List(target.Options.LogDirectory, ".wal")[..^(kind == FaultKind.LostFile ? 1 : 0)],
+            1 => List(target.Options.SnapDirectory, ".snap"),
             2 => [.. new[] { target.Options.ChecksumPath }.Where(target.Disk.FileExists)],
             _ => [],
         };
@@ -79,6 +80,9 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         else
             file.Write(page, Older(content, page, bytes));
         file.SyncData();
+        // A start takes zeros anywhere in the newest segment for a torn write, and drops what follows (docs/recover/damage.md#limits).
+        if (isLog && kind != FaultKind.FlippedBit && path == List(target.Options.LogDirectory, ".wal")[^1])
+            target.ForgetPromises();
     }
 
     /// <summary>What a lost write leaves in a database: a sound page with the right number and other content.</summary>

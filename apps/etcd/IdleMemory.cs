@@ -1,42 +1,70 @@
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
+using Etcd.Http.Blocks;
 
 namespace Etcd.App;
 
-/// <summary>Gives memory back to the system when a load is over. The garbage collector runs only when something is allocated, so a quiet
-/// server would keep what its busiest moment needed.</summary>
+/// <summary>Gives memory back to the system when a load is over. The garbage collector runs only when something is allocated, and pools never
+/// shrink, so a quiet server would keep what its busiest moment needed.</summary>
 /// <remarks>Here and not in Etcd.Hosting: a member inside another program must leave that program's heap alone.</remarks>
-internal static class IdleMemory
+internal sealed class IdleMemory
 {
-    private const long QuietBytes = 2 << 20, WorthwhileBytes = 64 << 20;
+    /// <summary>What heartbeats and a few dozen writes a second allocate in one interval.</summary>
+    private const long QuietBytes = 4 << 20;
+
+    /// <summary>Twice what the young generations take again after a collection (docs/adr/0027).</summary>
+    private const long WorthwhileBytes = 24 << 20;
 
     /// <summary>Compacting stops all threads, for a time that grows with the objects that are in use.</summary>
     private const long MaxCompactedBytes = 96 << 20;
 
+    /// <summary>The pause after a trim, as a multiple of its duration. A heap with many holes takes milliseconds each time.</summary>
+    private const int TrimPauseFactor = 2000, MaxTrimPauseSeconds = 60;
+
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
-    public static async Task ReturnAsync(CancellationToken cancellationToken)
+    private readonly TimeProvider _clock = TimeProvider.System;
+    private long _allocated, _committedAfterLast, _nextTrim;
+    private bool _hasMeasured;
+
+    public async Task ReturnAsync(CancellationToken cancellationToken)
     {
-        long allocated = 0, committedAfterLast = 0;
-        bool hasMeasured = false;
         while (true)
         {
-            await TimeProvider.System.DelayAligned(s_interval, cancellationToken);
-            long before = allocated;
-            allocated = GC.GetTotalAllocatedBytes();
-            long committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
-            committedAfterLast = Math.Min(committedAfterLast, committed);
-            bool isDue = allocated - before < QuietBytes && committed - committedAfterLast > WorthwhileBytes;
-            if (isDue && !hasMeasured)
-            {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false); // Finds out what is in use.
-            }
-            else if (isDue)
-            {
-                if (GC.GetTotalMemory(forceFullCollection: false) < MaxCompactedBytes)
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                committedAfterLast = GC.GetGCMemoryInfo().TotalCommittedBytes;
-            }
-            hasMeasured = isDue && !hasMeasured;
+            await _clock.DelayAligned(s_interval, cancellationToken);
+            SpareBlocks.Halve();
+            CollectIfQuiet();
+            TrimIfDue();
         }
+    }
+
+    private void CollectIfQuiet()
+    {
+        long before = _allocated;
+        _allocated = GC.GetTotalAllocatedBytes();
+        long committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
+        _committedAfterLast = Math.Min(_committedAfterLast, committed);
+        bool isDue = _allocated - before < QuietBytes && committed - _committedAfterLast > WorthwhileBytes;
+        if (isDue && !_hasMeasured)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false); // Finds out what is in use.
+        }
+        else if (isDue)
+        {
+            if (GC.GetTotalMemory(forceFullCollection: false) < MaxCompactedBytes)
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            _committedAfterLast = GC.GetGCMemoryInfo().TotalCommittedBytes;
+        }
+        _hasMeasured = isDue && !_hasMeasured;
+    }
+
+    private void TrimIfDue()
+    {
+        long began = _clock.GetTimestamp();
+        if (began < _nextTrim)
+            return;
+        NativeHeap.Trim();
+        // The process may have been stopped meanwhile.
+        _nextTrim = began + Math.Min(TrimPauseFactor * (_clock.GetTimestamp() - began), MaxTrimPauseSeconds * _clock.TimestampFrequency);
     }
 }

@@ -230,7 +230,7 @@ internal static class Program
         systemd.Ready();
         Task status = systemd.FollowAsync(() => server.Status, serving.Token);
         Task watchdog = systemd.WatchAsync(() => server.Pulse, stopped.Token);
-        Task memory = IdleMemory.ReturnAsync(stopped.Token);
+        Task memory = new IdleMemory().ReturnAsync(stopped.Token);
         await Task.WhenAny(signalled, server.Stopped);
         await serving.CancelAsync();
         await status.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

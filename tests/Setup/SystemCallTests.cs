@@ -15,6 +15,7 @@ public sealed partial class SystemCallTests
         ["epoll_wait"] = ["epoll_pwait"],
         ["lchown"] = ["fchownat"],
         ["link"] = ["linkat"],
+        ["malloc_trim"] = ["brk", "madvise"],
         ["mkdir"] = ["mkdirat"],
         ["open"] = ["openat"],
         ["opendir"] = ["openat", "fstat"],

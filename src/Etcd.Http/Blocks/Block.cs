@@ -59,6 +59,12 @@ internal sealed class Block : IMemoryOwner<byte>
     /// <summary>A block outside the pool, for its one owner or for one use.</summary>
     public static Block Create(int bytes) => new(bytes, isPooled: false);
 
+    public static void DropHalfOfPool()
+    {
+        for (int left = s_kept.Count / 2; left > 0; left--)
+            s_kept.TryDequeue(out _);
+    }
+
     /// <summary>Takes a released block into use again, empty.</summary>
     public Block Reuse()
     {

@@ -21,7 +21,7 @@ internal sealed class LogLimits(MemberOptions options, Cluster cluster)
 
     /// <summary>Applied entries that are kept for slow followers. Few, if older ones are read from the disk.</summary>
     public long CatchUpBytes => Followers > 0
-        ? Math.Min(Budget / 4, options.CatchesUpFromDisk ? MostBytes / 8 : MostBytes)
+        ? Math.Min(Budget / 4, options.CatchesUpFromDisk ? MostBytes / 16 : MostBytes)
         : Math.Min(Budget / 4, MostBytes) / 8;
 
     /// <summary>Applied entries that are kept for subscribers of the feed. Never less than <see cref="CatchUpBytes"/>.</summary>

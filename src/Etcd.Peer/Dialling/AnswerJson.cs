@@ -18,6 +18,7 @@ internal static class AnswerJson
         return new PeerVersions(Text(json, "etcdserver"), Text(json, "etcdcluster"), storage == "unknown" ? "" : storage)
         {
             Features = Features(json),
+            V2Index = json.TryGetProperty("v2index", out JsonElement index) ? index.GetUInt64() : null,
         };
     }
 

@@ -51,6 +51,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         string ours = versions.Features is not { } features ? ""
             : (features.Contains(PeerVersions.V2Feature) ? ",\"v2\":true" : "")
                 + $",\"features\":[{string.Join(',', features.Select(static name => $"\"{name}\""))}]";
+        if (versions.V2Index is { } index)
+            ours += $",\"v2index\":{index}";
         // Version texts and feature names need no JSON escapes.
         string json = $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{ours}}}""";
         return PlainReply.TextAsync(http, json, PlainReply.Json);

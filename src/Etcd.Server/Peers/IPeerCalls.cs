@@ -96,6 +96,9 @@ public sealed record PeerVersions(string Server, string Cluster, string Storage 
 
     /// <summary>Names of the features that the member supports; null from Go's members, for which the server version decides.</summary>
     public IReadOnlyList<string>? Features { get; init; }
+
+    /// <summary>The index of its v2 store; null while that has keys or accounts, and from Go's members and earlier releases.</summary>
+    public ulong? V2Index { get; init; }
 }
 
 /// <param name="Answered">False: that member does not lead, ask another.</param>

@@ -36,6 +36,7 @@ internal sealed class PeerAnswers(
         StorageVersion.Reported(new(rooms.Backend), rooms.Cluster.Current))
     {
         Features = [.. Feature.Own.Concat(SealsKeys ? [Feature.SealsKeys] : []).Select(static feature => feature.Name)],
+        V2Index = rooms.V2.HasUserData ? null : rooms.V2.Index,
     };
 
     public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;

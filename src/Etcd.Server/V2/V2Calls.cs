@@ -15,8 +15,8 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, LoopInbox inbox,
-    ReadBarrier barrier, TimeProvider clock)
+    V2Store store, V2StartIndex startIndex, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids,
+    LoopInbox inbox, ReadBarrier barrier, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -40,6 +40,8 @@ internal sealed class V2Calls(
         }
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
+        if (await startIndex.FindAsync(cancellationToken) is { } index)
+            request.MinIndex = index;
         ulong id = ids.Next();
         ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken, source);
         return applied.Error is { } refusal ? throw new EtcdException(refusal) : applied.V2;

@@ -39,6 +39,8 @@ internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
     {
         effects = ApplyEffects.None;
         long now = context.UnixNanoseconds;
+        if (request.HasMinIndex)
+            store.RaiseIndex(request.MinIndex);
         switch (request.Method)
         {
             case "QGET":

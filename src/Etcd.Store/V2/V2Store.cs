@@ -335,6 +335,17 @@ public sealed class V2Store(MemoryAccountant? memory = null)
             return _state.Find(path, out V2Node? node) is null ? node!.ViewTree(path, recursive: true, now: 0) : null;
     }
 
+    /// <summary>Skips the indexes of changes that this member has forgotten. The history ends there, because it allows no gaps.</summary>
+    internal void RaiseIndex(ulong index)
+    {
+        _owner.Assert();
+        lock (_lock)
+        {
+            if (index > _state.Index)
+                (_state.Index, _state.History) = (index, new V2EventHistory());
+        }
+    }
+
     /// <summary>Takes the tree below <c>/0</c> from a store that is discarded. The index stays, because it must be equal on all
     /// members.</summary>
     internal void TakeMembershipOf(V2Store other)

@@ -19,7 +19,7 @@ internal sealed class V2StoreState
 
     public V2Stats Stats { get; } = new();
 
-    public V2EventHistory History { get; } = new();
+    public V2EventHistory History { get; set; } = new();
 
     public V2WatcherHub Watchers { get; } = new();
 

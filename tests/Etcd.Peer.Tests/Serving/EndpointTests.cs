@@ -242,6 +242,8 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.EndsWith(""","v2":true,"features":["v2","archive"]}""", json, StringComparison.Ordinal);
         using var calls = new PeerCalls(TestNode.PatientOptions);
         Assert.Equal(["v2", "archive"], (await calls.VersionAsync(_node.Url, CancellationToken.None)).Features);
+        _node.Answers.Versions = _node.Answers.Versions with { V2Index = 12 };
+        Assert.Equal(12ul, (await calls.VersionAsync(_node.Url, CancellationToken.None)).V2Index);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Peers;
@@ -5,6 +6,7 @@ using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Tests.Clusters;
 
@@ -59,6 +61,40 @@ public sealed class V2Tests
 
         Assert.Contains("member c is down", refusal.Message, StringComparison.Ordinal);
         Assert.NotNull((await restarted.ProposeV2Async(new Request { Method = "QGET", Path = "/1" }, CancellationToken.None)).Event);
+    }
+
+    [Theory]
+    [InlineData("a", false)]
+    [InlineData("c", false)]
+    [InlineData("a", true)]
+    public async Task FirstWrite_BesideAMemberThatHasLostItsDocument_GetsOneIndexEverywhere(string proposer, bool isDownMeanwhile)
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { SnapshotCount = 20 } };
+        await cluster.StartAsync("a", "b", "c");
+        // Each new client URL takes an index, and the member list keeps only the last.
+        foreach (string url in (string[])["http://x:1", "http://y:1", "http://z:1"])
+        {
+            await cluster.StopAsync("b");
+            await (await cluster.StartOneAsync("b", "", settings: options => options with { ClientUrls = [url] })).Ready;
+        }
+        for (ulong end = cluster["b"].AppliedIndex + 50; cluster["c"].AppliedIndex < end;)
+            await cluster["c"].PutSoonAsync("k");
+        await cluster.StopAsync("c");
+        var snapshots = new SnapshotDirectory(RealFileSystem.Instance, Path.Combine(cluster.DataDirectory("c"), "member", "snap"));
+        snapshots.Save(snapshots.LoadNewest(valid: null).Snapshot! with { Data = default });
+        if (!isDownMeanwhile)
+            await (await cluster.StartOneAsync("c", "")).Ready;
+        await cluster[proposer].PutSoonAsync("k");
+
+        V2Result written = await cluster[proposer].ProposeV2Async(Put("/1/k", "x"), CancellationToken.None);
+
+        if (isDownMeanwhile)
+            await cluster.StartOneAsync("c", "");
+        foreach (Member member in cluster.Running.Values)
+        {
+            await Wait.UntilAsync(() => member.V2.HasKeys);
+            Assert.Equal(written.Event!.Index, member.V2.Get("/1/k", recursive: false, now: 0).Event!.Node.ModifiedIndex);
+        }
     }
 
     private static Request Put(string path, string value) => new() { Method = "PUT", Path = path, Val = value };

@@ -44,6 +44,25 @@ public sealed class V2ReplayTests
         CompareStatistics(golden.GetProperty("stats"), store);
     }
 
+    [Theory]
+    [InlineData(3, 10)]
+    [InlineData(9, 10)]
+    [InlineData(12, 13)]
+    public void Apply_WriteWithMinIndex9_NeverLowersTheIndex_AndIsFoundByALaterWatch(int earlierChanges, ulong expected)
+    {
+        var store = new V2Store();
+        for (int i = 0; i < earlierChanges; i++)
+            MembershipV2.SetVersion(store, ClusterVersion.V35);
+        var v2 = new V2Requests(store, new ClusterRequests(new Cluster(new MemoryBackend(), store, maxLearners: 1), localMemberId: 0));
+        Request request = Request.Parser.ParseFrom(File.ReadAllBytes(Path.Combine(Golden.Root, "v2-min-index-v1.bin")));
+
+        V2Result written = v2.Apply(request, request.Val, default, out _);
+
+        Assert.Equal(expected, written.Event!.Index);
+        Assert.Null(store.Watch("/1/k", recursive: false, stream: false, expected, static () => { }, out V2Watcher? watcher));
+        Assert.Equal(expected, Assert.Single(watcher!.Unread).Index);
+    }
+
     private static int Compare(ulong index, V2Result result, string? answer)
     {
         if (answer is null)

@@ -19,7 +19,7 @@ internal sealed class IdleMemory
     private const long MaxCompactedBytes = 96 << 20;
 
     /// <summary>The pause after a trim, as a multiple of its duration. A heap with many holes takes milliseconds each time.</summary>
-    private const int TrimPauseFactor = 2000, MaxTrimPauseSeconds = 60;
+    private const int TrimPauseFactor = 2000, MaxTrimPauseSeconds = 20;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
@@ -64,7 +64,7 @@ internal sealed class IdleMemory
         if (began < _nextTrim)
             return;
         NativeHeap.Trim();
-        // The process may have been stopped meanwhile.
+        // On a busy machine, most of that time may have gone to other processes.
         _nextTrim = began + Math.Min(TrimPauseFactor * (_clock.GetTimestamp() - began), MaxTrimPauseSeconds * _clock.TimestampFrequency);
     }
 }

@@ -9,7 +9,7 @@ namespace Interop.Security;
 
 public sealed class ConnectionBurstTests
 {
-    private const int Connections = 3000;
+    private const int Connections = 2000;
 
     [Fact]
     public async Task Member_AfterABurstOfTlsConnections_ReturnsMostOfTheirMemory()

@@ -34,6 +34,9 @@ public sealed class CheckpointCopierTests : IDisposable
         await File.WriteAllTextAsync(_folder.Combine(ArchivedCheckpoints.Root), "");
         await CopyAsync(1);
         Assert.Equal("cannot copy its audit checkpoints to the archive", Assert.Single(_copier.FindProblems()).Summary);
+        ArchiveException ofStore = await Assert.ThrowsAsync<ArchiveException>(
+            () => _store.CreateAsync($"{ArchivedCheckpoints.Root}/other", new byte[1], CancellationToken.None));
+        Assert.EndsWith(ofStore.Fix, Assert.Single(_copier.FindProblems()).Fix, StringComparison.Ordinal);
         File.Delete(_folder.Combine(ArchivedCheckpoints.Root));
         await CopyAsync(1);
         Assert.Empty(_copier.FindProblems());

@@ -19,7 +19,8 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
 
     private AuditLine? _copied;
     private bool _keepsCopied;
-    private volatile string? _failure, _conflict;
+    private volatile ArchiveException? _failure;
+    private volatile string? _conflict;
 
     /// <param name="lifetime">Ends after the member, whose stop signs a last checkpoint.</param>
     public static void Attach(Lifetime lifetime, Jobs jobs, IMember member, IObjectStore? archive, Logger log)
@@ -65,7 +66,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
         {
             if (_failure is null)
                 log.Warn("failed to copy the audit checkpoint to the archive; trying again", ("error", problem.Message));
-            _failure = problem.Message;
+            _failure = problem;
         }
         catch (ArchiveException)
         {
@@ -79,8 +80,8 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
         {
             yield return new HealthProblem(HealthLevel.Warning, "cannot copy its audit checkpoints to the archive")
             {
-                Cause = failure,
-                Fix = $"make the archive reachable, and let the member create objects under {ArchivedCheckpoints.Root}/ in it",
+                Cause = failure.Message,
+                Fix = $"the member must be able to create objects under {ArchivedCheckpoints.Root}/ in it: {failure.Fix}",
             };
         }
         if (_conflict is { } conflict)

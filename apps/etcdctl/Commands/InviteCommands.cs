@@ -291,7 +291,7 @@ internal static class InviteCommands
         }
         flags = $"{flags} {response.JoinFlags}".TrimEnd();
         if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
-            invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export the logins of bucket and Vault.");
+            invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export any login of a bucket or Vault.");
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");
         invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");

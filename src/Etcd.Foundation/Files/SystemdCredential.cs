@@ -30,5 +30,6 @@ public static class SystemdCredential
     public static string CompleteFix(string fix) => fix + string.Concat(
         from variable in LoadedVariables
         where variable.Value.Related.Any(name => fix.Contains(name, StringComparison.Ordinal))
-        select $". {variable.Key} is a credential, which a member reads at its start. To change it, {variable.Value.HowToChange()}");
+        select $". {variable.Key} is a credential, so restart each member in turn after you have changed it there. To change it, "
+            + variable.Value.HowToChange());
 }

@@ -11,6 +11,10 @@ public sealed class TpmTests
         start_tpm; bound; fails grep -re 'PRIVATE KEY' -e $(cat key) /etc/etcd
         mv key copy; bound --if-needed >said; says Unchanged
         start_member; thief_gets_nothing
+        /given/etcdctl snapshot save backup.db; openssl rand -hex 32 >other; cp $cred right
+        systemd-creds encrypt --with-key=host --name=encryption-key other $cred
+        fails /given/etcdutl snapshot status backup.db --encryption-key file:%d/encryption-key; says 'file:%d/encryption-key does not'
+        cp right $cred
         /given/etcdctl member invite b >said; says '--tpm --encryption-key file:/run/encryption.key etcd1-'
         /given/etcdctl pki check /etc/etcd >said || true; says 'only its member opens'; test -z "$(grep 'without its key' said)"
         found() { cat >/etc/etcd/other; thief "$1.*/etc/etcd/other"; rm /etc/etcd/other; }
@@ -64,7 +68,7 @@ public sealed class TpmTests
         echo typo | systemd-creds encrypt --with-key=host --name=bucket - /srv/bucket.cred
         echo LoadCredentialEncrypted=bucket:/srv/bucket.cred >>/etc/systemd/system/etcd.service.d/AWS_SECRET_ACCESS_KEY.conf
         sed -i s,%d/AWS_SECRET_ACCESS_KEY,%d/bucket, $conf
-        fails /given/etcdutl archive list s3://backups/a; says 'with-key=host --name=bucket - /srv/bucket.cred'
+        fails /given/etcdutl archive list s3://backups/a; says 'restart each member.*with-key=host --name=bucket - /srv/bucket.cred'
         echo $secret | sh -c "$(grep -o 'systemd-creds .*cred' said)"; /given/etcdutl archive list s3://backups/a
         echo broken >/srv/bucket.cred
         fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /srv/bucket.cred'

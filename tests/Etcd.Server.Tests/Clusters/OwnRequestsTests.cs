@@ -45,11 +45,12 @@ public sealed class OwnRequestsTests
     {
         await using TestCluster cluster = await StartAsync();
         Member member = cluster["a"];
+        long before = member.Kv.CurrentRevision;
         await DoAsync(member, RequestKind.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 1 });
         await DoAsync(member, RequestKind.Put, new PutRequest { Key = ByteString.CopyFromUtf8("k"), Lease = 7 });
-        long before = member.Kv.CurrentRevision;
         await Wait.UntilAsync(() => member.Leases.KeysOf(7) is null, "the lease never ends");
-        Assert.Equal(before + 1, member.Kv.CurrentRevision); // The key is deleted.
+        // The revision of the deletion is published after the lease has gone.
+        await Wait.UntilAsync(() => member.Kv.CurrentRevision == before + 2, "the key stays");
     }
 
     private static async Task Renewal_ResetsTheCheckpointAsync()

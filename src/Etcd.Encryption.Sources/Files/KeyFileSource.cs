@@ -1,14 +1,13 @@
 namespace Etcd.Encryption.Sources.Files;
 
 /// <summary><c>file:PATH</c>. The file is read at each call, so a key can be added or removed while a member runs.</summary>
-/// <param name="given">The source as the operator wrote it.</param>
-internal sealed class KeyFileSource(string path, string? given = null) : IOperatorSource
+/// <param name="location">What messages call it, if not by its path.</param>
+internal sealed class KeyFileSource(string path, string? location = null) : IOperatorSource
 {
     private readonly SecretFile _file =
         new(path, "the key file", $"check the path, or copy the file from another member; for a first key, run {KeyFile.MakeCommand(path)}");
 
-    /// <summary>The path of a credential's copy in memory would mean nothing to the operator.</summary>
-    public string Location => given is not null && path.StartsWith("/proc/self/fd/", StringComparison.Ordinal) ? given : KeyPath.Scheme + path;
+    public string Location => location ?? KeyPath.Scheme + path;
 
     public bool IsRecoveryKey() => KeyFile.Read(_file) is [RsaKey];
 

@@ -223,7 +223,7 @@ public sealed class Member : IMember, IAsyncDisposable
             ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
-        var v2StartIndex = new V2StartIndex(_rooms.V2, cluster, capabilities, questions);
+        var v2StartIndex = new V2StartIndex(_rooms.V2, cluster, capabilities, questions, clock);
         var v2Calls = new V2Calls(_rooms.V2, v2StartIndex, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(

@@ -44,7 +44,11 @@ internal sealed class V2Calls(
             request.MinIndex = index;
         ulong id = ids.Next();
         ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken, source);
-        return applied.Error is { } refusal ? throw new EtcdException(refusal) : applied.V2;
+        if (applied.Error is { } refusal)
+            throw new EtcdException(refusal);
+        if (request.HasMinIndex)
+            startIndex.NoteApplied();
+        return applied.V2;
     }
 
     /// <summary>Called every <see cref="SyncInterval"/>: the leader's time decides what has expired, on every member alike.</summary>

@@ -97,5 +97,25 @@ public sealed class V2Tests
         }
     }
 
+    [Fact]
+    public async Task Writes_ThatLeaveTheStoreEmpty_DoNotAskTheMembersEachTime()
+    {
+        const int Writes = 50;
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b");
+        int questions = 0;
+        cluster.Network.Disguises = (_, versions) =>
+        {
+            Interlocked.Increment(ref questions);
+            return versions;
+        };
+
+        for (int i = 0; i < Writes; i++)
+            Assert.NotNull((await cluster["a"].ProposeV2Async(new Request { Method = "DELETE", Path = "/1/k" }, CancellationToken.None)).Error);
+
+        // The members also ask each other every few seconds.
+        Assert.InRange(questions, 0, Writes / 2);
+    }
+
     private static Request Put(string path, string value) => new() { Method = "PUT", Path = path, Val = value };
 }

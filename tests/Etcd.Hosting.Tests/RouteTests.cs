@@ -244,6 +244,20 @@ public sealed partial class RouteTests : IDisposable
         Assert.Contains("etcd_debugging_store_watch_requests_total 1", lines);
     }
 
+    [Fact]
+    public async Task Metrics_OnceThereIsAV2Key_HaveTheV2Index()
+    {
+        await using EtcdServer server = await StartAsync();
+        using HttpClient http = NewClient();
+        string url = $"http://127.0.0.1:{_client}";
+        Assert.Contains("etcd_server_v2_index 0", (await http.GetStringAsync(url + "/metrics")).Split('\n'));
+
+        using HttpResponseMessage written = await http.PutAsync(url + "/v2/keys/a?value=1", content: null);
+
+        string index = written.EnsureSuccessStatusCode().Headers.GetValues("X-Etcd-Index").Single();
+        Assert.Contains($"etcd_server_v2_index {index}", (await http.GetStringAsync(url + "/metrics")).Split('\n'));
+    }
+
     public void Dispose() => _pki.Dispose();
 
     private static string Basic(string login) => "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(login));

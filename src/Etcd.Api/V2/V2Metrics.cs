@@ -4,7 +4,7 @@ using Etcd.Store.V2;
 
 namespace Etcd.Api.V2;
 
-/// <summary>The <c>etcd_debugging_store_*</c> metrics, which Go's etcd has also while the v2 API is off.</summary>
+/// <summary>The metrics of the v2 store. Go's etcd has <c>etcd_debugging_store_*</c> also while the v2 API is off.</summary>
 internal sealed class V2Metrics
 {
     private const string Prefix = "etcd_debugging_store_";
@@ -25,6 +25,9 @@ internal sealed class V2Metrics
         (Gets, RecursiveGets) = (reads.With("get"), reads.With("getRecursive"));
         WatchRequests = registry.AddCounter(Prefix + "watch_requests_total", "Requests for v2 watches.");
         registry.AddSampledGauge(Prefix + "watchers", "Open v2 watches.", () => Count(V2Counter.Watchers));
+        registry.AddSampledGauge(
+            "etcd_server_v2_index", "Index of the v2 store, or 0 if it has no keys or accounts.",
+            () => member.V2.HasUserData ? member.V2.Index : 0);
         registry.AddSampledCounter(Prefix + "expires_total", "v2 keys that have expired.", () => Count(V2Counter.ExpireCount));
         registry.AddSampledCounters(
             Prefix + "writes_total", "Writes to the v2 store that this member has applied.", "action",

@@ -27,6 +27,9 @@ public sealed record ClusterFacts
     /// <summary>Members that have applied the same entries have different revisions or auth revisions.</summary>
     public bool RevisionsDiffer { get; init; }
 
+    /// <summary>Members that have applied the same entries have different v2 indexes.</summary>
+    public bool V2IndexesDiffer { get; init; }
+
     public IEnumerable<MemberFacts> Answering => Members.Where(static member => member.Answers);
 
     public IEnumerable<MemberFacts> Voters => Members.Where(static member => member is { IsLearner: false, IsUnlisted: false });

@@ -94,6 +94,9 @@ public sealed record MemberFacts
     /// <summary>0 if its metrics do not say.</summary>
     public long AuthRevision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_auth_revision"), 0, long.MaxValue / 2);
 
+    /// <summary>0 if it has no v2 data, or its metrics do not say.</summary>
+    public long V2Index => (long)Math.Clamp(Metrics.Sum("etcd_server_v2_index"), 0, long.MaxValue / 2);
+
     /// <summary>Of its keys, at the same revision for all members; null if it was not asked or did not tell.</summary>
     public HashFacts? Hash { get; init; }
 

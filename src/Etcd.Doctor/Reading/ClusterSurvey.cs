@@ -72,7 +72,11 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             return facts;
         await Task.Delay(watchesDisk ? s_diskWatch : s_secondLook, clock, cancellationToken);
         ClusterFacts last = await ReadAllAgainAsync(facts, cancellationToken);
-        return last with { RevisionsDiffer = Revisions.Differ(first, facts, last) };
+        return last with
+        {
+            RevisionsDiffer = Revisions.Differ(first, facts, last),
+            V2IndexesDiffer = Revisions.V2IndexesDiffer(first, facts, last),
+        };
     }
 
     /// <summary>The alarms that members report in their metrics.</summary>

@@ -7,6 +7,10 @@ public sealed class ReadOnlyV2(V2Store store)
 {
     public bool HasKeys => store.HasKeys;
 
+    public bool HasUserData => store.HasUserData;
+
+    public ulong Index => store.Index;
+
     public long TreeBytes => store.TreeBytes;
 
     public V2Result Get(string path, bool recursive, long now) => store.Get(path, recursive, now);

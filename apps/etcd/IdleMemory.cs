@@ -12,8 +12,11 @@ internal sealed class IdleMemory
     /// <summary>What heartbeats and a few dozen writes a second allocate in one interval.</summary>
     private const long QuietBytes = 4 << 20;
 
-    /// <summary>Twice what the young generations take again after a collection (docs/adr/0027).</summary>
-    private const long WorthwhileBytes = 24 << 20;
+    /// <summary>More than the young generations take again after a collection (docs/adr/0027).</summary>
+    private const long WorthwhileBytes = 16 << 20;
+
+    /// <summary>A collection costs more with each object in use, so the pause before the next one grows with them.</summary>
+    private const long BytesPerSecondOfPause = 512 << 10;
 
     /// <summary>Compacting stops all threads, for a time that grows with the objects that are in use.</summary>
     private const long MaxCompactedBytes = 96 << 20;
@@ -24,8 +27,10 @@ internal sealed class IdleMemory
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _clock = TimeProvider.System;
-    private long _allocated, _committedAfterLast, _nextTrim;
-    private bool _hasMeasured;
+    private long _allocated, _committedAfterLast, _unusedAfterLast, _nextMeasuring, _nextTrim;
+    private bool _isMeasuring;
+
+    private static long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
 
     public async Task ReturnAsync(CancellationToken cancellationToken)
     {
@@ -42,20 +47,38 @@ internal sealed class IdleMemory
     {
         long before = _allocated;
         _allocated = GC.GetTotalAllocatedBytes();
-        long committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
+        if (_allocated - before >= QuietBytes)
+            _isMeasuring = false;
+        else if (_isMeasuring)
+            CompactIfWorthwhile();
+        else
+            MeasureIfDue();
+    }
+
+    /// <summary>Starts a collection in the background, which finds out what is in use.</summary>
+    private void MeasureIfDue()
+    {
+        long committed = CommittedBytes;
         _committedAfterLast = Math.Min(_committedAfterLast, committed);
-        bool isDue = _allocated - before < QuietBytes && committed - _committedAfterLast > WorthwhileBytes;
-        if (isDue && !_hasMeasured)
+        // Objects also die while the heap keeps its size, such as when idle connections close.
+        bool mayHaveGarbage = committed > WorthwhileBytes && _clock.GetTimestamp() >= _nextMeasuring;
+        _isMeasuring = mayHaveGarbage || committed - _committedAfterLast > WorthwhileBytes;
+        if (_isMeasuring)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+    }
+
+    private void CompactIfWorthwhile()
+    {
+        long used = GC.GetTotalMemory(forceFullCollection: false);
+        _unusedAfterLast = Math.Min(_unusedAfterLast, CommittedBytes - used);
+        if (used < MaxCompactedBytes && CommittedBytes - used - _unusedAfterLast > WorthwhileBytes)
         {
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false); // Finds out what is in use.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            _unusedAfterLast = CommittedBytes - GC.GetTotalMemory(forceFullCollection: false);
         }
-        else if (isDue)
-        {
-            if (GC.GetTotalMemory(forceFullCollection: false) < MaxCompactedBytes)
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            _committedAfterLast = GC.GetGCMemoryInfo().TotalCommittedBytes;
-        }
-        _hasMeasured = isDue && !_hasMeasured;
+        _committedAfterLast = CommittedBytes;
+        _nextMeasuring = _clock.GetTimestamp() + (Math.Max(used, WorthwhileBytes) / BytesPerSecondOfPause * _clock.TimestampFrequency);
+        _isMeasuring = false;
     }
 
     private void TrimIfDue()

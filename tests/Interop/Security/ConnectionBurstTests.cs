@@ -11,6 +11,9 @@ public sealed class ConnectionBurstTests
 {
     private const int Connections = 2000;
 
+    /// <summary>Long enough for the member to go quiet and to collect its garbage, while the connections are still in use.</summary>
+    private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(20);
+
     [Fact]
     public async Task Member_AfterABurstOfTlsConnections_ReturnsMostOfTheirMemory()
     {
@@ -24,6 +27,7 @@ public sealed class ConnectionBurstTests
         for (int i = 0; i < Connections; i++)
             connections.Add(await ConnectAsync(member.ClientPort, certificate));
         long taken = PrivateKilobytes(member) - before;
+        await Task.Delay(s_idleTime, TestContext.Current.CancellationToken);
 
         // Those that stay keep the C library from shrinking its heap at the end.
         foreach (SslStream leaving in connections.Where(static (_, i) => i % 100 != 99))

@@ -39,6 +39,10 @@ internal sealed class LeasedKeys(WatchClient watches, Action checkLease, Cancell
             for (long? from = startRevision; from is not null; checkLease())
                 from = await WaitForDeleteAsync(key, from.Value, end.Token);
         }
+        catch (EtcdClientException problem) when (problem.Description.StartsWith(WatchOrigin.WentBack, StringComparison.Ordinal))
+        {
+            checkLease();
+        }
         catch (Exception problem) when (problem is OperationCanceledException or EtcdClientException or ObjectDisposedException)
         {
             // Without the watch, as for a user who may not read the key, the next renewal reports a revoked lease.

@@ -19,6 +19,7 @@ public sealed class Watcher : IAsyncDisposable
     private readonly IConnection _connection;
     private readonly KeyRange _range;
     private readonly WatchOptions _options;
+    private readonly WatchOrigin _origin;
     private readonly List<Event> _fragments = [];
     private IStreamCall<WatchRequest, WatchResponse>? _stream;
     // Null: the watch has a stream of its own.
@@ -28,13 +29,13 @@ public sealed class Watcher : IAsyncDisposable
     private bool _hasBegun;
     private bool _needsToken;
     private int _refusedTokens;
-    private ulong _clusterId;
 
     internal Watcher(IConnection connection, KeyRange range, WatchOptions options, WatchClient? sharing)
     {
         _connection = connection;
         _range = range;
         _options = options;
+        _origin = new WatchOrigin(connection, range.Key);
         _sharing = sharing;
         NextRevision = options.StartRevision;
     }
@@ -45,7 +46,8 @@ public sealed class Watcher : IAsyncDisposable
     /// <summary>Waits for the next response with events or progress.</summary>
     /// <param name="cancellationToken">Also closes the stream; a later call resumes.</param>
     /// <exception cref="WatchCanceledException">The server ended the watch.</exception>
-    /// <exception cref="EtcdClientException">The server refuses the stream for a reason that would not go away with another attempt.</exception>
+    /// <exception cref="EtcdClientException">The server refuses the stream for a reason that would not go away with another attempt,
+    /// or the cluster was replaced or restored.</exception>
     public async Task<WatchResponse> NextAsync(CancellationToken cancellationToken = default)
     {
         while (true)
@@ -56,6 +58,8 @@ public sealed class Watcher : IAsyncDisposable
             {
                 _stream ??= await CreateAsync(cancellationToken);
                 response = await _stream.ReadAsync(cancellationToken);
+                if (response is { Created: true, Canceled: false })
+                    await _origin.CheckAsync(response.Header, cancellationToken);
             }
             catch (Exception problem) when (problem is RpcException or NoConnectionException)
             {
@@ -181,9 +185,9 @@ public sealed class Watcher : IAsyncDisposable
             return false;
         }
         _hasBegun = true;
+        _origin.Note(response.Header);
         if (response.Created)
         {
-            await CheckClusterAsync(response.Header.ClusterId);
             if (NextRevision == 0)
                 NextRevision = response.Header.Revision + 1;
             _refusedTokens = 0;
@@ -211,18 +215,6 @@ public sealed class Watcher : IAsyncDisposable
 
     // Before the watch has worked, Unknown is more likely the answer of a server that is not etcd.
     private bool MayPass(StatusCode code) => RetryPolicy.IsTemporary(code) && (_hasBegun || code != StatusCode.Unknown);
-
-    // The revisions of one cluster mean nothing in another.
-    private async ValueTask CheckClusterAsync(ulong id)
-    {
-        if (_clusterId == 0)
-            _clusterId = id;
-        if (id == 0 || id == _clusterId)
-            return;
-        await CloseStreamAsync();
-        throw new EtcdClientException(new GrpcStatus(StatusCode.FailedPrecondition,
-            $"{ClusterIdCheck.Mismatch}: the watch began in cluster {_clusterId:x} and cannot go on in {id:x}; read the keys again and start a new watch"));
-    }
 
     /// <summary>Decides whether a refusal is worth another attempt with a new token.</summary>
     private bool WantsNewToken(string reason)

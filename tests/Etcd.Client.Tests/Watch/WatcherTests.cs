@@ -152,10 +152,35 @@ public class WatcherTests
         await next;
     }
 
+    [Theory]
+    [InlineData("a lagging member", 7, 5, 7, 12, null)]
+    [InlineData("a proxy", 0, 13, 7, 12, null)]
+    [InlineData("a restored cluster", 7, 5, 7, 11, "the revision went back from 12 to 11")]
+    [InlineData("a proxy of a restored cluster", 0, 13, 7, 5, "the revision went back from 12 to 5")]
+    [InlineData("another cluster", 8, 20, 8, 20, "cluster ID mismatch")]
+    public async Task Next_ResumedElsewhere_GoesOnOnlyInTheSameHistory(
+        string place, ulong shownId, long shownRevision, ulong id, long revision, string? error)
+    {
+        _server.OnUnary = (_, _) => new RangeResponse { Header = new ResponseHeader { ClusterId = id, Revision = revision } };
+        await using Watcher watcher = Open(startRevision: 0);
+        Task<WatchResponse> next = watcher.NextAsync(Cancelled);
+        ScriptedStream<WatchRequest, WatchResponse> first = await _server.NextStreamAsync<WatchRequest, WatchResponse>();
+        first.Answer(Created(revision: 12, clusterId: 7));
+        first.End(EtcdError.Stopped);
+
+        ScriptedStream<WatchRequest, WatchResponse> second = await _server.NextStreamAsync<WatchRequest, WatchResponse>();
+        second.Answer(Created(shownRevision, shownId));
+        second.Answer(Events(13, 13));
+
+        var problem = (EtcdClientException?)await Record.ExceptionAsync(() => next);
+        Assert.Equal((place, error), (place, problem?.Cause.Split(':')[0]));
+    }
+
     private Watcher Open(long startRevision) =>
         new EtcdClient(_server).Watch.Open("key", new WatchOptions { StartRevision = startRevision });
 
-    private static WatchResponse Created(long revision) => new() { Created = true, Header = new ResponseHeader { Revision = revision } };
+    private static WatchResponse Created(long revision, ulong clusterId = 0) =>
+        new() { Created = true, Header = new ResponseHeader { Revision = revision, ClusterId = clusterId } };
 
     private static WatchResponse Events(long headerRevision, params long[] revisions)
     {

@@ -175,9 +175,11 @@ internal sealed class SnapshotReceiver(
     /// <summary>Opens the key first, before raft hears of the snapshot: from then on the member has given up its own state.</summary>
     private string Complete(IncomingDatabase incoming, ulong index, CancellationToken cancellationToken)
     {
+        // The file of an earlier transfer stays, and may have another key.
+        string path = HasDatabase(index) ? directory.DatabasePath(index) : incoming.TemporaryPath;
         try
         {
-            if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
+            if (DatabasePeek.ReadKeyHeader(files, path) is { } header)
                 options.Keys.Open(header, "the leader's snapshot", cancellationToken);
         }
         catch (KeyException failure)

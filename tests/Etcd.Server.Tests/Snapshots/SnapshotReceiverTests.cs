@@ -1,9 +1,12 @@
 using System.Text;
+using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Server.Snapshots;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
+using Etcd.TestKit.Keys;
 using Etcd.Wal.Snapshots;
 using Microsoft.Extensions.Time.Testing;
 using ZstdSharp;
@@ -145,6 +148,24 @@ public sealed class SnapshotReceiverTests : IDisposable
         await SaveAsync(Part(0));
         _receiver.Look(appliedIndex: Index);
         Assert.Empty(_disk.List(_options.SnapDirectory));
+    }
+
+    [Fact]
+    public async Task Transfer_BesideTheFileOfAnEarlierOne_OpensTheKeyOfThatFile()
+    {
+        using Keyring leaders = MemoryKeySource.NewKeyring();
+        using (BoltDatabase earlier = BoltDatabase.Open(_disk, _directory.DatabasePath(Index)))
+        using (BoltWriteTransaction writing = earlier.BeginWrite())
+        {
+            writing.CreateBucketIfMissing("meta"u8).Put("encryption"u8, leaders.Current!.Header.Span);
+            writing.Commit();
+        }
+        using var source = new MemoryKeySource { IsSealed = true };
+        _options.Keys = new Keyring([source]);
+
+        IOException rejection = await Assert.ThrowsAsync<IOException>(() => SaveAsync(Part(0, s_database.Length)));
+
+        Assert.IsType<KeyException>(rejection.InnerException);
     }
 
     private static byte[] Part(int offset, int bytes = PartBytes, ulong transferId = 7, long? databaseBytes = null)

@@ -193,6 +193,9 @@ public interface IMember
     /// <returns>The granted TTL in seconds; 0 if the lease is unknown.</returns>
     ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken);
 
+    /// <summary>False if each waiting renewal may take a connection to the leader.</summary>
+    bool RenewsInBatches { get; }
+
     /// <summary>Whether a restored cluster has replaced this one, which therefore takes no writes.</summary>
     bool IsFenced { get; }
 

@@ -448,6 +448,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) =>
         _view.ReadsNeedNoQuorum ? ValueTask.CompletedTask : _barrier.WaitAsync(cancellationToken);
 
+    public bool RenewsInBatches => _leaseCalls.RenewsInBatches;
+
     public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) =>
         _fencedCalls.RenewLeaseAsync(leaseId, cancellationToken);
 

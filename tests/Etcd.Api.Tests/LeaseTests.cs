@@ -1,10 +1,12 @@
 using Etcd.Api.Tests.Support;
+using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
@@ -101,6 +103,41 @@ public sealed class LeaseTests(ServerFixture fixture) : IClassFixture<ServerFixt
         await call.WriteAsync(new LeaseKeepAliveRequest { ID = 1 }, CancellationToken.None);
         Assert.Equal(before, (await call.ReadAsync(CancellationToken.None))!.Header.Revision);
         Assert.Equal(before + 1, server.Member.Kv.CurrentRevision);
+    }
+
+    /// <summary>The first renewal waits until the client has sent all. Of the others, none completes before the last has begun.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task KeepAlive_RenewalsOfOneStream_WaitTogether_AndRespondInOrder(bool thirdFails)
+    {
+        const int Renewals = 5;
+        TaskCompletionSource<long>[] results = [.. Enumerable.Range(0, Renewals).Select(static _ => new TaskCompletionSource<long>())];
+        int begun = 0;
+        await using ApiServer server = await ApiServer.StartAsync(through: member => InterceptedMember.Wrap(
+            member, nameof(IMember.RenewLeaseAsync), _ => new ValueTask<long>(results[Interlocked.Increment(ref begun) - 1].Task)));
+        await using IStreamCall<IMessage, LeaseKeepAliveResponse> call = await server.Client.OpenAsync<LeaseKeepAliveResponse>(KeepAlivePath);
+        await call.WriteAsync(new LeaseKeepAliveRequest { ID = 0 }, CancellationToken.None);
+        await Wait.UntilAsync(() => Volatile.Read(ref begun) == 1);
+        for (int id = 1; id < Renewals; id++)
+            await call.WriteAsync(new LeaseKeepAliveRequest { ID = id }, CancellationToken.None);
+        // The server reads a connection in order, so it has them all when it responds to this.
+        await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("k"));
+
+        results[0].SetResult(10);
+        await Wait.UntilAsync(() => Volatile.Read(ref begun) == Renewals);
+        for (int id = Renewals - 1; id > 0; id--)
+        {
+            if (thirdFails && id == 2)
+                results[id].SetException(new EtcdException(EtcdError.Timeout));
+            else
+                results[id].SetResult(10 + id);
+        }
+
+        for (long id = 0; id < (thirdFails ? 2 : Renewals); id++)
+            Assert.Equal((id, 10 + id), await call.ReadAsync(CancellationToken.None) is { } response ? (response.ID, response.TTL) : default);
+        if (thirdFails)
+            Assert.Equal(EtcdError.Timeout, (await Assert.ThrowsAsync<RpcException>(() => call.ReadAsync(CancellationToken.None).AsTask())).Status);
     }
 
     private static async ValueTask<long> RenewAfterAPutAsync(IMember member)

@@ -76,27 +76,31 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     }
 
     /// <exception cref="RpcException">What the client sends is not a message.</exception>
-    private async ValueTask<GrpcStatus> RenewAllAsync(ServerCall call)
+    private ValueTask<GrpcStatus> RenewAllAsync(ServerCall call)
     {
         Right mayRenew = rights.Legacy.ForRenewal(async _ =>
         {
             await RequireLeaseKeysAsync(call, call.Parse(LeaseKeepAliveRequest.Parser).ID, write: true);
             return null;
         });
-        while (await call.ReadAsync())
+        return new OverlappingRequests<LeaseKeepAliveResponse>(call, BeginAsync, call.WriteMessage, () => member.RenewsInBatches).ServeAsync();
+
+        async ValueTask<Task<LeaseKeepAliveResponse>> BeginAsync()
         {
             LeaseKeepAliveRequest request = call.Parse(LeaseKeepAliveRequest.Parser);
-            if (member.Auth.Current.Enabled && await mayRenew(call) is { } denial)
-                return denial;
-            if (PasswordPort.Check(call, member.Auth.Current) is { } closed)
-                return closed;
-            // Compat: the header shows the revision from before the renewal.
-            var response = new LeaseKeepAliveResponse { Header = headers.Create(), ID = request.ID };
-            response.TTL = await member.RenewLeaseAsync(request.ID, call.CancellationToken);
-            call.WriteMessage(response);
-            await call.FlushAsync();
+            EtcdError? denial = member.Auth.Current.Enabled ? await mayRenew(call) : null;
+            return (denial ?? PasswordPort.Check(call, member.Auth.Current)) is { } error
+                ? throw new EtcdException(error)
+                : RenewAsync(request.ID, call.CancellationToken);
         }
-        return GrpcStatus.Ok;
+    }
+
+    private async Task<LeaseKeepAliveResponse> RenewAsync(long leaseId, CancellationToken cancellationToken)
+    {
+        // Compat: the header shows the revision from before the renewal.
+        var response = new LeaseKeepAliveResponse { Header = headers.Create(), ID = leaseId };
+        response.TTL = await member.RenewLeaseAsync(leaseId, cancellationToken);
+        return response;
     }
 
     private long KeyBytes(Call call) =>

@@ -44,16 +44,17 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
         return GrpcStatus.Ok;
     }
 
-    /// <summary>One after the other, as a member does it.</summary>
-    private async ValueTask<GrpcStatus> KeepAliveAsync(ServerCall call)
+    private ValueTask<GrpcStatus> KeepAliveAsync(ServerCall call)
     {
-        while (await call.ReadAsync())
+        return new OverlappingRequests<ReadOnlyMemory<byte>>(call, Begin, response => Upstream.Answer(call, response), static () => true)
+            .ServeAsync();
+
+        ValueTask<Task<ReadOnlyMemory<byte>>> Begin()
         {
             long leaseId = call.Parse(LeaseKeepAliveRequest.Parser).ID;
-            Upstream.Answer(call, await RenewAsync(new Renewal(leaseId, Upstream.IdentityOf(call), call.GetHeader("hasleader") is not null), Upstream.HeadersOf(call)).WaitAsync(call.CancellationToken));
-            await call.FlushAsync();
+            var renewal = new Renewal(leaseId, Upstream.IdentityOf(call), call.GetHeader("hasleader") is not null);
+            return new(RenewAsync(renewal, Upstream.HeadersOf(call)).WaitAsync(call.CancellationToken));
         }
-        return GrpcStatus.Ok;
     }
 
     private Task<ReadOnlyMemory<byte>> RenewAsync(Renewal renewal, Metadata headers) =>

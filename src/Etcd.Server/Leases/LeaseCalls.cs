@@ -26,6 +26,9 @@ internal sealed class LeaseCalls(
     TimeProvider clock,
     TimeSpan patience)
 {
+    /// <summary>An unknown leader may turn out to be Go's etcd.</summary>
+    public bool RenewsInBatches => leases.IsPrimary || (knownLeader is (not 0, _) && forwarding.TakesBatches);
+
     /// <returns>Seconds granted; 0 if the lease is unknown.</returns>
     public async ValueTask<long> RenewAsync(long leaseId, CancellationToken cancellationToken)
     {

@@ -14,6 +14,8 @@ internal sealed class LeaseForwarding(IPeerCalls calls, Func<bool> takesBatches,
 
     private readonly ConcurrentDictionary<string, LeaseBatches> _byUrl = new(StringComparer.Ordinal);
 
+    public bool TakesBatches => takesBatches();
+
     /// <inheritdoc cref="IPeerCalls.RenewLeaseAsync" path="/returns"/>
     public async Task<long?> RenewAsync(string url, long leaseId, CancellationToken cancellationToken) =>
         await TryInBatchAsync(url, new LeaseCall { Id = leaseId, Renews = true }, cancellationToken) switch

@@ -97,6 +97,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) => throw NotScripted();
 
+    public bool RenewsInBatches => throw NotScripted();
+
     public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) => throw NotScripted();
 
     public ValueTask<Store.Lease.LeaseStatus?> LeaseTimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) => throw NotScripted();

@@ -23,7 +23,7 @@ public sealed class LeaseForwarderTests
         first.Send(new LeaseKeepAliveRequest { ID = 7 });
         MemberStream renewal = await _member.NextStreamAsync<RawMessage, RawMessage>();
         second.Send(new LeaseKeepAliveRequest { ID = 7 });
-        second.Send(new LeaseKeepAliveRequest { ID = 8 }); // Read only when the one before it is answered.
+        second.Send(new LeaseKeepAliveRequest { ID = 8 });
         Answer(renewal, 7);
         Assert.Equal(7, (await first.NextAsync()).ID);
         Assert.Equal(7, (await second.NextAsync()).ID);

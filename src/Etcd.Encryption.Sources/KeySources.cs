@@ -97,7 +97,8 @@ public sealed partial class KeySources(Func<string, string?> environment)
 
     private IOperatorSource ParseOne(string text) => text[..(text.IndexOf(':', StringComparison.Ordinal) + 1)] switch
     {
-        KeyPath.Scheme => new KeyFileSource(KeyPath.Resolve(text, environment), KeyPath.Describe(text, environment)),
+        KeyPath.Scheme =>
+            new KeyFileSource(KeyPath.Resolve(text, environment), KeyPath.Describe(text, environment), KeyPath.CredentialIn(text)),
         VaultSource.Scheme => new VaultSource(text, environment),
         TokenUri.Scheme => new TokenSource(TokenUri.Parse(text, environment)),
         _ when File.Exists(text) => throw Invalid.Key($"the encryption key {text} has no scheme", $"write file:{text}"),

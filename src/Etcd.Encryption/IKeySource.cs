@@ -12,6 +12,9 @@ public interface IKeySource : IDisposable
     /// <summary>As the operator gave it, without a secret.</summary>
     string Location { get; }
 
+    /// <summary>How to give it the right key; null if the flag does that.</summary>
+    string? HowToCorrect() => null;
+
     /// <summary>The name that <see cref="Wrap"/> would give.</summary>
     string ReadKeyName();
 

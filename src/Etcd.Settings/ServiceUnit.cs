@@ -72,7 +72,9 @@ public sealed partial record ServiceUnit(
     {
         try
         {
-            Dictionary<string, List<string>> settings = Find(unit, Folders) is { } path ? ReadWithDropIns(path, Folders) : [];
+            // `etcd check` runs in a transient unit.
+            string? path = Find(unit, [.. Folders, "/run/systemd/transient"]);
+            Dictionary<string, List<string>> settings = path is null ? [] : ReadWithDropIns(path, Folders);
             return UnitCredential.Parse(settings.GetValueOrDefault("LoadCredential", []), isEncrypted: false)
                 .Concat(UnitCredential.Parse(settings.GetValueOrDefault("LoadCredentialEncrypted", []), isEncrypted: true));
         }

@@ -90,6 +90,20 @@ public sealed class KeyFileTests : SourceTests
         AssertOpens($"file:{folder}/key", Create(Write("key", Hex)));
     }
 
+    [Theory]
+    [InlineData(Other)]
+    [InlineData("nonsense")]
+    public void Open_CredentialWithAWrongKey_PointsToTheUnit(string content)
+    {
+        Variables["CREDENTIALS_DIRECTORY"] = Folder.Path;
+        var key = Create(Write("right", Hex));
+        Write("key", content);
+
+        KeyException failure = Assert.Throws<KeyException>(() => AssertOpens("file:%d/key", key));
+
+        Assert.StartsWith("it is the unit's credential key;", failure.Fix, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Create_RecoveryKey_OnlyItsPrivateHalfOpensAndOnlyItsPublicHalfIsTaken()
     {

@@ -57,11 +57,12 @@ internal static class KeyFile
         content.Length > AesKey.Bytes && content.AsSpan(AesKey.Bytes) is [(byte)'\n'] or [(byte)'\r', (byte)'\n']
             ? Invalid.Key(
                 $"{file} has {AesKey.Bytes} raw bytes and a line break, so an editor or a shell may have changed the key",
-                $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; {NewKey(file)}")
+                file.HowToCorrectCredential()
+                ?? $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; {NewKey(file)}")
             : Wrong(file, $"has {content.Length} bytes that are neither hex nor base64, and a raw key has {AesKey.Bytes}");
 
     private static KeyException Wrong(SecretFile file, string found) =>
-        Invalid.Key($"{file} {found}", $"if data is encrypted with it, restore the file; {NewKey(file)}");
+        Invalid.Key($"{file} {found}", file.HowToCorrectCredential() ?? $"if data is encrypted with it, restore the file; {NewKey(file)}");
 
     private static string NewKey(SecretFile file) => $"for a new key, run {MakeCommand(file.Path + ".new")}";
 }

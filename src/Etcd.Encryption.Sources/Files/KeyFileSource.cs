@@ -2,12 +2,18 @@ namespace Etcd.Encryption.Sources.Files;
 
 /// <summary><c>file:PATH</c>. The file is read at each call, so a key can be added or removed while a member runs.</summary>
 /// <param name="location">What messages call it, if not by its path.</param>
-internal sealed class KeyFileSource(string path, string? location = null) : IOperatorSource
+/// <param name="credential">Its name, if it is a credential of systemd.</param>
+internal sealed class KeyFileSource(string path, string? location = null, string? credential = null) : IOperatorSource
 {
-    private readonly SecretFile _file =
-        new(path, "the key file", $"check the path, or copy the file from another member; for a first key, run {KeyFile.MakeCommand(path)}");
+    private readonly SecretFile _file = new(
+        path, "the key file", $"check the path, or copy the file from another member; for a first key, run {KeyFile.MakeCommand(path)}")
+    {
+        Credential = credential,
+    };
 
     public string Location => location ?? KeyPath.Scheme + path;
+
+    public string? HowToCorrect() => _file.HowToCorrectCredential();
 
     public bool IsRecoveryKey() => KeyFile.Read(_file) is [RsaKey];
 

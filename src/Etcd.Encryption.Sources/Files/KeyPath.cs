@@ -29,14 +29,20 @@ internal static partial class KeyPath
     /// <summary>Rewrites each relative path in a list of sources. Credentials of systemd stay as they are.</summary>
     public static string MakeAbsolute(string sources) => RelativePath().Replace(sources, static path => Path.GetFullPath(path.Value));
 
-    private static string Expand(string text, Func<string, string?> environment)
+    /// <returns>Null for an ordinary file.</returns>
+    public static string? CredentialIn(string text) => SystemdCredential.NameIn(WithoutScheme(text));
+
+    private static string Expand(string text, Func<string, string?> environment) =>
+        SystemdCredential.Expand(WithoutScheme(text), environment);
+
+    private static string WithoutScheme(string text)
     {
         string path = text.StartsWith(Scheme, StringComparison.Ordinal) ? text[Scheme.Length..] : text;
         if (path.StartsWith("//", StringComparison.Ordinal))
             path = path[2..];
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
             throw Invalid.Key("file: is not followed by a path", "write file:/etc/etcd/encryption.key");
-        return SystemdCredential.Expand(path, environment);
+        return path;
     }
 
     [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 60_000)]

@@ -1,5 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Settings;
 
 namespace Etcd.Encryption.Sources.Files;
 
@@ -13,6 +14,15 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
     private volatile byte[]? _piped;
 
     public string Path => path;
+
+    /// <summary>The name of the credential of systemd that this file is a passing copy of.</summary>
+    public string? Credential { get; init; }
+
+    /// <returns>Null for an ordinary file.</returns>
+    public string? HowToCorrectCredential() => Credential is null ? null
+        : UnitCredential.FindOwn(Credential) is { } source
+            ? $"it comes from {source.Path}; keep a copy of that file. To put the right key there, {source.HowToChange()}"
+            : $"it is the unit's credential {Credential}; put the right key into the file that `systemctl cat etcd` names for it";
 
     public byte[] Read()
     {

@@ -11,7 +11,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 {
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
-        QuorumCheck.Of, DataCheck.Of, V2IndexCheck.Of, AlarmCheck.Of,
+        QuorumCheck.Of, DataCheck.Of, V2Check.Of, AlarmCheck.Of,
         MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of, SharedNameCheck.Of,
         ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, ArchiveCheck.Of, SettingsCheck.Of,
         ReportedCheck.Of, ArchiveCheck.OfFence, RefusalOf, ReportedCheck.OfUnseen, QuorumCheck.OfSize,
@@ -47,7 +47,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         {
             NotChecked =
             [
-                .. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts), .. SettingsCheck.NotChecked(facts),
+                .. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts), .. V2Check.NotChecked(facts),
+                .. SettingsCheck.NotChecked(facts),
                 .. DiskCheck.NotChecked(facts),
             ],
         };

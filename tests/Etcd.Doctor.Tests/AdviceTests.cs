@@ -52,23 +52,6 @@ public sealed class AdviceTests
     }
 
     [Theory]
-    [InlineData("m3", 12, 12, 9)]
-    [InlineData("m1", 12, 9, 9)]
-    [InlineData("m2", 12, 9, 0)]
-    public void V2Indexes_ThatDiffer_NameTheMemberInTheMinority_OrElseAFollower(string odd, params int[] indexes)
-    {
-        MemberFacts[] members = [.. Clusters.Healthy.Members.Zip(
-            indexes, static (member, index) => member with { Metrics = MetricSamples.Parse($"etcd_server_v2_index {index}") })];
-        ClusterFacts facts = Clusters.Healthy with { Members = members };
-
-        Finding finding = (facts with { V2IndexesDiffer = true }).OnlyFinding();
-
-        Assert.Equal(odd, finding.Member);
-        Assert.Contains("(m1: index 12; m2: index ", finding.What, StringComparison.Ordinal);
-        Assert.Empty(Diagnosis.Of(facts, []).Findings);
-    }
-
-    [Theory]
     [InlineData(-1, false)]
     [InlineData(3, true)]
     public void Hashes_ThatDiffer_CountOnlyAtTheSameCompaction(long compacted, bool isHealthy)

@@ -5,8 +5,6 @@ namespace Etcd.Doctor.Tests;
 
 public sealed class RevisionsTests
 {
-    private const string V2Index = "etcd_server_v2_index";
-
     /// <summary>Each member has three looks, written as revision@index.</summary>
     [Theory]
     [InlineData("idle", "6@9 6@9 6@9", "5@9 5@9 5@9", true)]
@@ -17,15 +15,14 @@ public sealed class RevisionsTests
     [InlineData("one catches up during the last look", "6@9 6@9 6@9", "2@5 3@6 5@9", false)]
     public void ThreeLooks_TellADifferenceFromALag(string situation, string one, string other, bool differ)
     {
-        foreach (string metric in (string[])["etcd_debugging_mvcc_current_revision", "etcd_debugging_auth_revision", V2Index])
+        foreach (string metric in (string[])["etcd_debugging_mvcc_current_revision", "etcd_debugging_auth_revision"])
         {
             ClusterFacts Look(int look) => Clusters.Healthy with
             {
                 Members = [.. Clusters.Healthy.Members.Zip([one, other], (member, looks) => At(member, metric, looks.Split(' ')[look]))],
             };
 
-            Assert.Equal((situation, differ && metric != V2Index), (situation, Revisions.Differ(Look(0), Look(1), Look(2))));
-            Assert.Equal((situation, differ && metric == V2Index), (situation, Revisions.V2IndexesDiffer(Look(0), Look(1), Look(2))));
+            Assert.Equal((situation, differ), (situation, Revisions.Differ(Look(0), Look(1), Look(2))));
             Assert.True(!differ || Revisions.MayDiffer(Look(0), Look(1)));
         }
     }

@@ -255,7 +255,9 @@ public sealed partial class RouteTests : IDisposable
         using HttpResponseMessage written = await http.PutAsync(url + "/v2/keys/a?value=1", content: null);
 
         string index = written.EnsureSuccessStatusCode().Headers.GetValues("X-Etcd-Index").Single();
-        Assert.Contains($"etcd_server_v2_index {index}", (await http.GetStringAsync(url + "/metrics")).Split('\n'));
+        string[] lines = (await http.GetStringAsync(url + "/metrics")).Split('\n');
+        Assert.Contains($"etcd_server_v2_index {index}", lines);
+        Assert.NotEqual("etcd_server_v2_hash 0", Assert.Single(lines, static line => line.StartsWith("etcd_server_v2_hash ", StringComparison.Ordinal)));
     }
 
     public void Dispose() => _pki.Dispose();

@@ -27,7 +27,7 @@ internal readonly record struct StoredState(long Revision, int Leases, long Leas
 }
 
 /// <summary>A summary of the state for which a member also needs its snapshot and its log.</summary>
-internal readonly record struct ReplayedState(string Cluster, ulong V2Index, long V2Bytes)
+internal readonly record struct ReplayedState(string Cluster, ulong V2Index, uint V2Hash, long V2Bytes)
 {
     private static readonly ConditionalWeakTable<ClusterView, string> s_texts = [];
 
@@ -36,6 +36,7 @@ internal readonly record struct ReplayedState(string Cluster, ulong V2Index, lon
             $"{string.Join(' ', cluster.Members.Select(Describe))}, "
             + $"removed {string.Join(' ', cluster.Removed.Order())}, {cluster.Version}"),
         rooms.V2.HasKeys ? rooms.V2.Index : 0,
+        rooms.V2.Hash,
         rooms.V2.HasKeys ? rooms.V2.TreeDocumentBytes : 0);
 
     /// <summary>Until a member has published itself, a restart may forget its name, as in Go.</summary>

@@ -28,6 +28,7 @@ internal sealed class V2Metrics
         registry.AddSampledGauge(
             "etcd_server_v2_index", "Index of the v2 store, or 0 if it has no keys or accounts.",
             () => member.V2.HasUserData ? member.V2.Index : 0);
+        registry.AddSampledGauge("etcd_server_v2_hash", "Hash of the paths and indexes of the v2 keys and accounts.", () => member.V2.Hash);
         registry.AddSampledCounter(Prefix + "expires_total", "v2 keys that have expired.", () => Count(V2Counter.ExpireCount));
         registry.AddSampledCounters(
             Prefix + "writes_total", "Writes to the v2 store that this member has applied.", "action",

@@ -27,8 +27,11 @@ public sealed record ClusterFacts
     /// <summary>Members that have applied the same entries have different revisions or auth revisions.</summary>
     public bool RevisionsDiffer { get; init; }
 
-    /// <summary>Members that have applied the same entries have different v2 indexes.</summary>
-    public bool V2IndexesDiffer { get; init; }
+    /// <summary>Members that have applied the same entries have different v2 keys or indexes.</summary>
+    public bool V2StoresDiffer { get; init; }
+
+    /// <summary>The v2 stores were never seen equal, and did not keep still.</summary>
+    public bool LacksComparableV2Stores { get; init; }
 
     public IEnumerable<MemberFacts> Answering => Members.Where(static member => member.Answers);
 

@@ -94,8 +94,8 @@ public sealed record MemberFacts
     /// <summary>0 if its metrics do not say.</summary>
     public long AuthRevision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_auth_revision"), 0, long.MaxValue / 2);
 
-    /// <summary>0 if it has no v2 data, or its metrics do not say.</summary>
-    public long V2Index => (long)Math.Clamp(Metrics.Sum("etcd_server_v2_index"), 0, long.MaxValue / 2);
+    /// <summary>Null if its metrics do not say.</summary>
+    internal V2Facts? V2 => Metrics.All("etcd_server_v2_hash") is [var hash] ? new(Metrics.Sum("etcd_server_v2_index"), hash.Value) : null;
 
     /// <summary>Of its keys, at the same revision for all members; null if it was not asked or did not tell.</summary>
     public HashFacts? Hash { get; init; }
@@ -153,6 +153,9 @@ public sealed record MemberFacts
 
 /// <summary>Hashes are comparable if their compacted revisions are equal.</summary>
 public sealed record HashFacts(uint Value, long CompactRevision);
+
+/// <summary>Both are 0 for a v2 store without keys or accounts.</summary>
+internal sealed record V2Facts(double Index, double Hash);
 
 /// <summary>A certificate in use.</summary>
 /// <param name="Use">What it is for, such as <c>client own</c>: the side of the member and the kind of certificate.</param>

@@ -1,6 +1,6 @@
 namespace Etcd.Doctor.Facts;
 
-/// <summary>Compares the members' revisions, auth revisions and v2 indexes, also while the cluster is busy.</summary>
+/// <summary>Compares the members' revisions and auth revisions, also while the cluster is busy.</summary>
 /// <remarks>A member does not read a revision and its place in the log at the same moment, so this takes three looks. The first gives a
 /// revision of one member, and the second an index that covers it. In the third, another member has applied that index, and its revision
 /// is lower and has not moved. Revisions that differ and move show in the hashes.</remarks>
@@ -8,19 +8,12 @@ internal static class Revisions
 {
     private static readonly Func<MemberFacts, long>[] s_kinds = [static member => member.Revision, static member => member.AuthRevision];
 
-    private static readonly Func<MemberFacts, long> s_v2Index = static member => member.V2Index;
-
     /// <summary>Whether further looks may find a difference.</summary>
-    public static bool MayDiffer(ClusterFacts first, ClusterFacts latest) => s_kinds.Append(s_v2Index).Any(revision =>
+    public static bool MayDiffer(ClusterFacts first, ClusterFacts latest) => s_kinds.Any(revision =>
         WithData(latest, revision).Any(lower => WithData(first, revision).Any(higher => revision(lower) < revision(higher))));
 
-    public static bool Differ(ClusterFacts first, ClusterFacts second, ClusterFacts third) =>
-        s_kinds.Any(revision => Differ(revision, first, second, third));
-
-    public static bool V2IndexesDiffer(ClusterFacts first, ClusterFacts second, ClusterFacts third) =>
-        Differ(s_v2Index, first, second, third);
-
-    private static bool Differ(Func<MemberFacts, long> revision, ClusterFacts first, ClusterFacts second, ClusterFacts third) => (
+    public static bool Differ(ClusterFacts first, ClusterFacts second, ClusterFacts third) => (
+        from revision in s_kinds
         from higher in WithData(first, revision)
         from lower in WithData(third, revision)
         let between = WithData(second, revision)

@@ -68,14 +68,17 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         if (facts.Answering.Count() > 1)
             facts = await ReadAllAgainAsync(await new DataSurvey(client, limit).CompareAsync(facts, cancellationToken), cancellationToken);
         bool watchesDisk = facts.Answering.Any(DiskCheck.IsSuspect);
-        if (!watchesDisk && !Revisions.MayDiffer(first, facts) && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
+        bool mayDiffer = Revisions.MayDiffer(first, facts) || !V2Stores.AreEqual(first, facts);
+        if (!watchesDisk && !mayDiffer && !Diagnosis.Of(facts, []).Findings.Any(static one => one.MayPass))
             return facts;
         await Task.Delay(watchesDisk ? s_diskWatch : s_secondLook, clock, cancellationToken);
         ClusterFacts last = await ReadAllAgainAsync(facts, cancellationToken);
+        bool v2Differs = V2Stores.Differ(first, facts, last);
         return last with
         {
             RevisionsDiffer = Revisions.Differ(first, facts, last),
-            V2IndexesDiffer = Revisions.V2IndexesDiffer(first, facts, last),
+            V2StoresDiffer = v2Differs,
+            LacksComparableV2Stores = !v2Differs && !V2Stores.AreEqual(first, facts, last),
         };
     }
 

@@ -11,6 +11,8 @@ public sealed class ReadOnlyV2(V2Store store)
 
     public ulong Index => store.Index;
 
+    public uint Hash => store.Hash;
+
     public long TreeBytes => store.TreeBytes;
 
     public V2Result Get(string path, bool recursive, long now) => store.Get(path, recursive, now);

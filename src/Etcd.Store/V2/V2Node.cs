@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using Etcd.Foundation;
 using Etcd.GoText;
 
 namespace Etcd.Store.V2;
@@ -35,6 +37,10 @@ internal sealed class V2Node
     public bool IsDirectory => Children is not null;
 
     public bool IsPermanent => Expiration == 0;
+
+    /// <summary>0 for a directory and for the membership, whose indexes may differ. The indexes stand for the value.</summary>
+    public uint Hash => IsDirectory || Path.StartsWith(V2Path.ClusterRoot + "/", StringComparison.Ordinal) ? 0
+        : Crc32C.Update(Crc32C.Compute(MemoryMarshal.AsBytes(Path.AsSpan())), MemoryMarshal.AsBytes<ulong>([CreatedIndex, ModifiedIndex]));
 
     public static V2Node NewValue(string path, V2Node? parent, ulong index, long expiration, V2Text value) =>
         new(path, parent, index, expiration) { Value = value };

@@ -50,6 +50,9 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <summary>Keys or accounts of the v2 API. Unlike the members, they are not in the database.</summary>
     public bool HasUserData => HasKeys || CountChildren(V2Path.AuthRoot) > 0;
 
+    /// <summary>Of the paths and indexes of all keys and accounts. Members that have applied the same entries have the same.</summary>
+    public uint Hash => _state.Hash;
+
     /// <summary>Members of the cluster: each of them may need a copy of this store.</summary>
     public int MemberCount => CountChildren(V2Path.MembersRoot);
 
@@ -394,14 +397,14 @@ public sealed class V2Store(MemoryAccountant? memory = null)
             if (!replace || existing.IsDirectory)
                 return Refusal(replace ? V2ErrorCode.NotFile : V2ErrorCode.NodeExists, path);
             _state.Ttls.Remove(existing);
-            _state.TreeSize -= V2Sizes.Of(existing);
+            _state.CountRemoved(existing);
         }
         V2Node node = directory
             ? V2Node.NewDirectory(path, parent, nextIndex, expiration)
             : V2Node.NewValue(path, parent, nextIndex, expiration, value);
         parent.Children[name] = node;
         _state.Ttls.Add(node);
-        _state.TreeSize += V2Sizes.Of(node);
+        _state.CountAdded(node);
         _state.Index = nextIndex;
         return new V2Event(action, node.View(now)) { EtcdIndex = nextIndex };
     }
@@ -413,11 +416,11 @@ public sealed class V2Store(MemoryAccountant? memory = null)
         // Compat: a directory keeps its modified index, although the event shows a new one.
         if (!node.IsDirectory)
         {
-            V2Size before = V2Sizes.Of(node);
+            _state.CountRemoved(node);
             if (!expiry.Refresh)
                 node.Value = value;
-            _state.TreeSize += V2Sizes.Of(node) - before;
             node.ModifiedIndex = nextIndex;
+            _state.CountAdded(node);
         }
         _state.Ttls.Move(node, expiry.UnixNanoseconds);
         var changed = new V2Event(action, node.View(now) with { ModifiedIndex = nextIndex })
@@ -448,7 +451,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
         {
             Deletions?.DeletedV2(subtree[i].Path);
             _state.Ttls.Remove(subtree[i]);
-            _state.TreeSize -= V2Sizes.Of(subtree[i]);
+            _state.CountRemoved(subtree[i]);
             _state.Watchers.NotifyAt(subtree[i].Path, removed, removed: true);
         }
         return Publish(removed);

@@ -26,15 +26,24 @@ internal sealed class V2StoreState
     public V2TtlIndex Ttls { get; } = new();
 
     /// <summary>By <see cref="V2Sizes"/>.</summary>
-    public V2Size TreeSize { get; set; }
+    public V2Size TreeSize { get; private set; }
+
+    /// <summary>The sum of the hashes of all keys and accounts.</summary>
+    public uint Hash { get; private set; }
 
     public static bool IsReadOnly(string cleanPath) => cleanPath is "/" or V2Path.ClusterRoot or V2Path.KeysRoot;
 
     public void CountBytes()
     {
-        TreeSize = Root.Subtree().Aggregate(default(V2Size), static (sum, node) => sum + V2Sizes.Of(node));
+        List<V2Node> nodes = Root.Subtree();
+        TreeSize = nodes.Aggregate(default(V2Size), static (sum, node) => sum + V2Sizes.Of(node));
+        Hash = nodes.Aggregate(0u, static (sum, node) => unchecked(sum + node.Hash));
         History.DocumentBytes = History.Slots.Sum(static change => V2Sizes.Of(change).DocumentBytes);
     }
+
+    public void CountAdded(V2Node node) => (TreeSize, Hash) = (TreeSize + V2Sizes.Of(node), unchecked(Hash + node.Hash));
+
+    public void CountRemoved(V2Node node) => (TreeSize, Hash) = (TreeSize - V2Sizes.Of(node), unchecked(Hash - node.Hash));
 
     /// <summary>Memory that only the history takes. A large value counts once, and not at all while the tree has it.</summary>
     public long CountHistoryMemory()
@@ -100,7 +109,7 @@ internal sealed class V2StoreState
             if (!directory.Children!.TryGetValue(name, out V2Node? child))
             {
                 directory.Children[name] = child = V2Node.NewDirectory(V2Path.Join(directory.Path, name), directory, nextIndex, 0);
-                TreeSize += V2Sizes.Of(child);
+                CountAdded(child);
             }
             if (!child.IsDirectory)
                 return new V2Error(V2ErrorCode.NotDirectory, child.Path, Index);

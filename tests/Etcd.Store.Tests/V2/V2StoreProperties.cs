@@ -150,9 +150,9 @@ public sealed class V2StoreProperties
                 Assert.Equal(twin.Dump(), Dump(store));
             if (step % 500 == 0)
             {
-                (long, long) counted = (store.TreeBytes, store.DocumentBytes);
+                (long, long, uint) counted = (store.TreeBytes, store.DocumentBytes, store.Hash);
                 store.Recover(store.Save());
-                Assert.Equal((store.TreeBytes, store.DocumentBytes), counted);
+                Assert.Equal((store.TreeBytes, store.DocumentBytes, store.Hash), counted);
             }
         }
     }

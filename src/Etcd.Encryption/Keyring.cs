@@ -112,7 +112,8 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
                 ? "has another key under that name"
                 : "does not have it"),
             sources[0].HowToCorrect()
-            ?? "give that key with --encryption-key; to change the key, give the new one, a comma and the old one, or two lines in one file");
+            ?? "give that key with --encryption-key; "
+            + "to change the key, give the new one, a comma and the old one, or two lines in one file");
     }
 
     private static byte[]? TryUnwrap(IKeySource source, Envelope envelope, CancellationToken cancellationToken) => envelope.Keys

@@ -116,7 +116,7 @@ public sealed class LeaseTests(ServerFixture fixture) : IClassFixture<ServerFixt
         int begun = 0;
         await using ApiServer server = await ApiServer.StartAsync(through: member => InterceptedMember.Wrap(
             member, nameof(IMember.RenewLeaseAsync), _ => new ValueTask<long>(results[Interlocked.Increment(ref begun) - 1].Task)));
-        await using IStreamCall<IMessage, LeaseKeepAliveResponse> call = await server.Client.OpenAsync<LeaseKeepAliveResponse>(KeepAlivePath);
+        await using var call = await server.Client.OpenAsync<LeaseKeepAliveResponse>(KeepAlivePath);
         await call.WriteAsync(new LeaseKeepAliveRequest { ID = 0 }, CancellationToken.None);
         await Wait.UntilAsync(() => Volatile.Read(ref begun) == 1);
         for (int id = 1; id < Renewals; id++)
@@ -135,9 +135,12 @@ public sealed class LeaseTests(ServerFixture fixture) : IClassFixture<ServerFixt
         }
 
         for (long id = 0; id < (thirdFails ? 2 : Renewals); id++)
-            Assert.Equal((id, 10 + id), await call.ReadAsync(CancellationToken.None) is { } response ? (response.ID, response.TTL) : default);
+            Assert.Equal((id, 10 + id), await call.ReadAsync(CancellationToken.None) is { } read ? (read.ID, read.TTL) : default);
         if (thirdFails)
-            Assert.Equal(EtcdError.Timeout, (await Assert.ThrowsAsync<RpcException>(() => call.ReadAsync(CancellationToken.None).AsTask())).Status);
+        {
+            var end = await Assert.ThrowsAsync<RpcException>(() => call.ReadAsync(CancellationToken.None).AsTask());
+            Assert.Equal(EtcdError.Timeout, end.Status);
+        }
     }
 
     private static async ValueTask<long> RenewAfterAPutAsync(IMember member)

@@ -30,7 +30,9 @@ public sealed class V2StoresTests
     [InlineData("m2", "12/1@9", "9/2@9")]
     public void Finding_NamesTheMemberInTheMinority_OrElseAFollower(string odd, params string[] stores)
     {
-        Finding finding = Assert.Single(Diagnosis.Of(With(stores) with { V2StoresDiffer = true }, []).Findings, static one => one.Check == "data");
+        ClusterFacts facts = With(stores) with { V2StoresDiffer = true };
+
+        Finding finding = Assert.Single(Diagnosis.Of(facts, []).Findings, static one => one.Check == "data");
 
         Assert.Equal(odd, finding.Member);
         Assert.Contains("(m1: index 12, hash 1; m2: index ", finding.What, StringComparison.Ordinal);
@@ -41,7 +43,8 @@ public sealed class V2StoresTests
         Diagnosis.Of(Clusters.Healthy with { LacksComparableV2Stores = true }, []).NotChecked,
         static gap => gap.StartsWith("whether all members have the same v2 keys", StringComparison.Ordinal));
 
-    private static ClusterFacts With(params string[] looks) => Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Zip(looks, At)] };
+    private static ClusterFacts With(params string[] looks) =>
+        Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Zip(looks, At)] };
 
     private static MemberFacts At(MemberFacts member, string look)
     {

@@ -257,7 +257,8 @@ public sealed partial class RouteTests : IDisposable
         string index = written.EnsureSuccessStatusCode().Headers.GetValues("X-Etcd-Index").Single();
         string[] lines = (await http.GetStringAsync(url + "/metrics")).Split('\n');
         Assert.Contains($"etcd_server_v2_index {index}", lines);
-        Assert.NotEqual("etcd_server_v2_hash 0", Assert.Single(lines, static line => line.StartsWith("etcd_server_v2_hash ", StringComparison.Ordinal)));
+        string hash = Assert.Single(lines, static line => line.StartsWith("etcd_server_v2_hash ", StringComparison.Ordinal));
+        Assert.NotEqual("etcd_server_v2_hash 0", hash);
     }
 
     public void Dispose() => _pki.Dispose();

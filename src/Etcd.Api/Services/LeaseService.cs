@@ -83,7 +83,8 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
             await RequireLeaseKeysAsync(call, call.Parse(LeaseKeepAliveRequest.Parser).ID, write: true);
             return null;
         });
-        return new OverlappingRequests<LeaseKeepAliveResponse>(call, BeginAsync, call.WriteMessage, () => member.RenewsInBatches).ServeAsync();
+        return new OverlappingRequests<LeaseKeepAliveResponse>(call, BeginAsync, call.WriteMessage, () => member.RenewsInBatches)
+            .ServeAsync();
 
         async ValueTask<Task<LeaseKeepAliveResponse>> BeginAsync()
         {

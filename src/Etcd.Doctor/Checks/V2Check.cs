@@ -12,7 +12,8 @@ internal static class V2Check
         if (!facts.V2StoresDiffer || known.Length == 0 || DataCheck.Differ(facts))
             return [];
         MemberFacts odd = known.MinBy(member => (known.Count(other => other.V2 == member.V2), member.Id == facts.Leader?.Id))!;
-        string stores = string.Join("; ", known.Select(static member => $"{member.Title}: index {member.V2!.Index}, hash {member.V2.Hash}"));
+        string stores = string.Join(
+            "; ", known.Select(static member => $"{member.Title}: index {member.V2!.Index}, hash {member.V2.Hash}"));
         string what = $"the members' v2 keys differ in their indexes, and perhaps in their values ({stores}). "
             + $"{odd.Title} may have acknowledged writes that no other member has";
         return
@@ -29,6 +30,7 @@ internal static class V2Check
     }
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableV2Stores
-        ? ["whether all members have the same v2 keys: they kept changing, or a member lags; try again, if need be while the v2 clients are stopped"]
+        ? ["whether all members have the same v2 keys: they kept changing, or a member lags; "
+            + "try again, if need be while the v2 clients are stopped"]
         : [];
 }

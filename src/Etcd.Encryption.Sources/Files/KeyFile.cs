@@ -58,7 +58,8 @@ internal static class KeyFile
             ? Invalid.Key(
                 $"{file} has {AesKey.Bytes} raw bytes and a line break, so an editor or a shell may have changed the key",
                 file.HowToCorrectCredential()
-                ?? $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; {NewKey(file)}")
+                ?? $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; "
+                + NewKey(file))
             : Wrong(file, $"has {content.Length} bytes that are neither hex nor base64, and a raw key has {AesKey.Bytes}");
 
     private static KeyException Wrong(SecretFile file, string found) =>

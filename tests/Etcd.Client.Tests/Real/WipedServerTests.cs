@@ -21,17 +21,19 @@ public sealed class WipedServerTests
         Task<IEtcdLock> waiting = client.LockAsync("lock", s_forAnHour, Cancelled);
         await WaitForWatchersAsync(server, 2);
         // It shares its stream with those two, so they have their responses once it has an event.
-        await using var changes = client.Watch.WatchAsync("key", new WatchOptions { StartRevision = 21 }, Cancelled).GetAsyncEnumerator(Cancelled);
+        var fromLastPut = new WatchOptions { StartRevision = 21 };
+        await using var changes = client.Watch.WatchAsync("key", fromLastPut, Cancelled).GetAsyncEnumerator(Cancelled);
         Assert.True(await changes.MoveNextAsync());
 
         await server.StopAsync();
         await using RealEtcd wiped = await RealEtcd.StartLikeAsync(server);
 
-        var problem = await Assert.ThrowsAsync<EtcdClientException>(() => changes.MoveNextAsync().AsTask().WaitAsync(Wait.Limit, Cancelled));
+        Task next = changes.MoveNextAsync().AsTask().WaitAsync(Wait.Limit, Cancelled);
+        var problem = await Assert.ThrowsAsync<EtcdClientException>(() => next);
         Assert.StartsWith("the revision went back from 23 to ", problem.Cause, StringComparison.Ordinal);
         await Wait.UntilAsync(() => held.Lost.IsCancellationRequested);
-        await using IEtcdLock next = await waiting.WaitAsync(Wait.Limit, Cancelled);
-        Assert.True((await client.Kv.Txn().If(next.IsOwner()).CommitAsync(Cancelled)).Succeeded);
+        await using IEtcdLock taken = await waiting.WaitAsync(Wait.Limit, Cancelled);
+        Assert.True((await client.Kv.Txn().If(taken.IsOwner()).CommitAsync(Cancelled)).Succeeded);
     }
 
     private static async Task WaitForWatchersAsync(RealEtcd server, int count)

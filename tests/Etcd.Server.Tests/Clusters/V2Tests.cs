@@ -110,8 +110,9 @@ public sealed class V2Tests
             return versions;
         };
 
+        var delete = new Request { Method = "DELETE", Path = "/1/k" };
         for (int i = 0; i < Writes; i++)
-            Assert.NotNull((await cluster["a"].ProposeV2Async(new Request { Method = "DELETE", Path = "/1/k" }, CancellationToken.None)).Error);
+            Assert.NotNull((await cluster["a"].ProposeV2Async(delete.Clone(), CancellationToken.None)).Error);
 
         // The members also ask each other every few seconds.
         Assert.InRange(questions, 0, Writes / 2);

@@ -202,7 +202,8 @@ public sealed class SealedKeysTests : IDisposable
         RealTool.Require("softhsm2-util", "softhsm2");
         _site.Variables["SOFTHSM2_CONF"] = _site.PathOf("hsm.conf");
         await _site.RunAsync("""
-            set -e; mkdir tokens; echo "directories.tokendir = $PWD/tokens" >hsm.conf; echo 123456 >pin; openssl rand 32 >aes
+            set -e; mkdir tokens; echo "directories.tokendir = $PWD/tokens" >hsm.conf; echo 123456 >pin
+            printf %s "$(openssl rand -hex 16)" >aes # The import cuts a key at its first line feed or zero byte.
             softhsm2-util --init-token --free --label t --so-pin 123456 --pin 123456
             softhsm2-util --import aes --aes --token t --label k --id 01 --pin 123456
             """);

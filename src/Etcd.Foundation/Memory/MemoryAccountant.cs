@@ -106,14 +106,22 @@ public sealed class MemoryAccountant
     /// <param name="bytes">Negative for memory that is given back.</param>
     public void Charge(MemoryUse use, long bytes) => Interlocked.Add(ref _accounts[(int)use].Charged, bytes);
 
-    /// <summary>Charges <see cref="MemoryUse.Sessions"/>, if there is room.</summary>
+    /// <summary>Charges <see cref="MemoryUse.Sessions"/>, if there is room. Otherwise it counts a rejection.</summary>
     public bool TryChargeSession(SessionKind kind, long bytes)
+    {
+        if (TryChargeOptional(kind, bytes))
+            return true;
+        CountRejection(MemoryUse.Sessions);
+        return false;
+    }
+
+    /// <summary>As <see cref="TryChargeSession"/>, for a caller that rejects nothing if there is no room.</summary>
+    public bool TryChargeOptional(SessionKind kind, long bytes)
     {
         Account sessions = _accounts[(int)MemoryUse.Sessions];
         if (Fits(MemoryUse.Sessions, Interlocked.Add(ref sessions.Charged, bytes) + sessions.Measured, (int)kind))
             return true;
         Charge(MemoryUse.Sessions, -bytes);
-        CountRejection(MemoryUse.Sessions);
         return false;
     }
 

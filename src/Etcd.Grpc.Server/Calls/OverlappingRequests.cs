@@ -12,7 +12,7 @@ public sealed class OverlappingRequests<TResponse>(
     ServerCall call, Func<ValueTask<Task<TResponse>>> begin, Action<TResponse> write, Func<bool> mayOverlap)
 {
     /// <summary>With 100 ms for a round trip, a stream then serves 640 requests a second.</summary>
-    public const int MostRequests = 64;
+    private const int MostRequests = 64;
 
     /// <summary>The tasks and timers of one waiting request. The first is part of the call's own memory.</summary>
     private const int RequestBytes = 2 << 10;
@@ -65,7 +65,9 @@ public sealed class OverlappingRequests<TResponse>(
 
     private bool TryMakeRoom()
     {
-        if (_waiting.Count == MostRequests || !mayOverlap() || !call.Connection.Accountant.TryChargeSession(SessionKind.Bulk, RequestBytes))
+        if (_waiting.Count == MostRequests || !mayOverlap())
+            return false;
+        if (!call.Connection.Accountant.TryChargeOptional(SessionKind.Bulk, RequestBytes))
             return false;
         _chargedBytes += RequestBytes;
         return true;

@@ -14,6 +14,10 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
 {
     private const string Service = "etcdserverpb.Lease";
 
+    /// <summary>With this many renewals under way, each client's stream gets only one at a time. A follower of Go's etcd takes a
+    /// connection to its leader for each.</summary>
+    private const int MostOverlapping = 64;
+
     private static readonly TimeSpan s_renewalLimit = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<Renewal, Lazy<Task<ReadOnlyMemory<byte>>>> _underWay = new();
@@ -46,8 +50,10 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
 
     private ValueTask<GrpcStatus> KeepAliveAsync(ServerCall call)
     {
-        return new OverlappingRequests<ReadOnlyMemory<byte>>(call, Begin, response => Upstream.Answer(call, response), static () => true)
+        return new OverlappingRequests<ReadOnlyMemory<byte>>(call, Begin, response => Upstream.Answer(call, response), HasRoom)
             .ServeAsync();
+
+        bool HasRoom() => _underWay.Count < MostOverlapping;
 
         ValueTask<Task<ReadOnlyMemory<byte>>> Begin()
         {

@@ -36,6 +36,23 @@ public sealed class LeaseForwarderTests
     }
 
     [Fact]
+    public async Task Renewals_OfOneStream_Overlap_UpToABoundThatAllStreamsShare()
+    {
+        const int Bound = 64;
+        await SendTogetherAsync(firstId: 100, Bound);
+        for (int id = 100; id < 100 + Bound; id++)
+            await NextRenewalAsync(id);
+
+        await SendTogetherAsync(firstId: 200, count: 2);
+        MemberStream alone = await NextRenewalAsync(200);
+        Open().Send(new LeaseKeepAliveRequest { ID = 300 });
+
+        await NextRenewalAsync(300);
+        Answer(alone, 200);
+        await NextRenewalAsync(201);
+    }
+
+    [Fact]
     public async Task Refusal_EndsTheCallsThatAskedForThatLease()
     {
         PlayedCall<LeaseKeepAliveResponse> refused = Open(), other = Open();
@@ -45,6 +62,23 @@ public sealed class LeaseForwarderTests
         other.Send(new LeaseKeepAliveRequest { ID = 8 });
         Answer(await _member.NextStreamAsync<RawMessage, RawMessage>(), 8);
         Assert.Equal(8, (await other.NextAsync()).ID);
+    }
+
+    /// <summary>The requests gather while the stream waits for an earlier one.</summary>
+    private async Task SendTogetherAsync(int firstId, int count)
+    {
+        PlayedCall<LeaseKeepAliveResponse> call = Open();
+        call.Send(new LeaseKeepAliveRequest { ID = firstId - 1 });
+        foreach (int id in Enumerable.Range(firstId, count))
+            call.Send(new LeaseKeepAliveRequest { ID = id });
+        Answer(await NextRenewalAsync(firstId - 1), firstId - 1);
+    }
+
+    private async Task<MemberStream> NextRenewalAsync(long leaseId)
+    {
+        MemberStream renewal = await _member.NextStreamAsync<RawMessage, RawMessage>();
+        Assert.Equal(leaseId, LeaseKeepAliveRequest.Parser.ParseFrom((await renewal.NextRequestAsync()).Bytes.Span).ID);
+        return renewal;
     }
 
     private PlayedCall<LeaseKeepAliveResponse> Open() => new(_leases.Methods.Single(static method => method.Name == "LeaseKeepAlive"), LeaseKeepAliveResponse.Parser);

@@ -43,6 +43,32 @@ public sealed class V2StoresTests
         Diagnosis.Of(Clusters.Healthy with { LacksComparableV2Stores = true }, []).NotChecked,
         static gap => gap.StartsWith("whether all members have the same v2 keys", StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData("12/1@9", "", true)]
+    [InlineData("0/0@9", "etcd_http_received_total{method=\"PUT\"} 3", true)]
+    [InlineData("0/0@9", "etcd_http_received_total{method=\"GET\"} 3", false)]
+    public void Member_WithoutAHash_IsNotChecked_IfV2IsUsed(string ours, string metricsOfGo, bool isNamed)
+    {
+        ClusterFacts facts = With(ours, ours);
+        facts = facts with { Members = [facts.Members[0], facts.Members[1] with { Metrics = MetricSamples.Parse(metricsOfGo) }] };
+
+        IEnumerable<string> gaps = Diagnosis.Of(facts, []).NotChecked;
+
+        Assert.Equal(isNamed, gaps.Any(static gap => gap.Contains("v2 keys: the metrics of m2 have no hash", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("12/1@9", true)]
+    [InlineData("0/0@9", false)]
+    public void Advice_ToRestoreASnapshot_SavesTheV2KeysFirst(string store, bool warns)
+    {
+        ClusterFacts facts = With(store, store) with { RevisionsDiffer = true };
+
+        Finding finding = Assert.Single(Diagnosis.Of(facts, []).Findings, static one => one.Check == "data");
+
+        Assert.Equal(warns, finding.What.Contains("A snapshot has no v2 keys", StringComparison.Ordinal));
+    }
+
     private static ClusterFacts With(params string[] looks) =>
         Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Zip(looks, At)] };
 

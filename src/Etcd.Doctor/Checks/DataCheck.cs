@@ -45,7 +45,7 @@ internal static class DataCheck
         Cures others = cures.Without(member);
         string save = member.Answers ? $"{Save(member, cures)} && " : "", disarm = isLast ? $" && {others.Anywhere("alarm", "disarm")}" : "";
         string what = $"the data of member {member.Title} differs from the others'{Contents(facts)}; "
-            + "save it, remove the member, then add it again with an empty data directory";
+            + "save it, remove the member, then add it again with an empty data directory" + V2Check.SnapshotWarning(facts);
         return Found(what, save + others.Anywhere("member", "remove", id) + disarm) with
         {
             Member = member.Title,
@@ -62,7 +62,8 @@ internal static class DataCheck
             other => other.Hash is not null && other.Hash == member.Hash && other.MissingLeases.SequenceEqual(member.MissingLeases));
         MemberFacts fullest = facts.Answering.MaxBy(member => (member.Revision, member.KeyCount, Agreeing(member)))!;
         string what = $"the members have different data{Contents(facts)}. Delete nothing. "
-            + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file";
+            + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file"
+            + V2Check.SnapshotWarning(facts);
         return Found(what, Save(fullest, cures)) with { NeedsQuorum = false, Fix = WayOutOfMove(facts) };
     }
 

@@ -5,6 +5,12 @@ namespace Etcd.Doctor.Facts;
 /// what the other had committed.</remarks>
 internal static class V2Stores
 {
+    /// <summary>Whether a member has v2 keys, or reports none and has received v2 writes since its start.</summary>
+    public static bool AreUsed(ClusterFacts facts) => facts.Answering.Any(static member => member.V2 is { } store
+        ? store.Index > 0
+        : member.Metrics.All("etcd_http_received_total")
+            .Any(static sample => sample.Value > 0 && sample.Label("method") is "PUT" or "POST"));
+
     /// <summary>One look in which all are equal settles it.</summary>
     public static bool AreEqual(params ClusterFacts[] looks) =>
         looks.Any(static look => Reporting(look).DistinctBy(static member => member.V2).Count() <= 1);

@@ -94,10 +94,11 @@ internal sealed class RevisionChecker(RevisionLog log, Findings findings)
 
     private void CheckPast(PastRead read)
     {
-        if (read.Revision <= log.MissingUpTo || read.Revision > log.Last)
+        if (read.Revision <= log.MissingUpTo)
+            return;
+        if (read.Revision > log.Last)
         {
-            if (read.Revision > log.Last)
-                findings.Add("read of nowhere", $"{read.Reader} read revision {read.Revision}, but the last one is {log.Last}");
+            findings.Add("read of nowhere", $"{read.Reader} read revision {read.Revision}, but the last one is {log.Last}");
             return;
         }
         Dictionary<string, KeyValue> found = read.Found.ToDictionary(static pair => pair.Key.ToStringUtf8());

@@ -19,6 +19,7 @@ internal sealed record Arguments
           --faults 1,5,7 | none         only these faults of the seed's plan
           --bug NAME                    with a planted bug
           --trace FILE                  writes every event of one seed
+          --times N                     repeats one seed until a run fails or differs from the first
           --first-only                  stops at the first failing seed
           --no-shrink                   leaves failing runs as they are
         """;
@@ -36,6 +37,8 @@ internal sealed record Arguments
     public double Minutes { get; init; } = 1;
 
     public ulong? Seeds { get; init; }
+
+    public int Times { get; init; } = 1;
 
     public int? Members { get; init; }
 
@@ -76,6 +79,7 @@ internal sealed record Arguments
                     "--faults" => parsed with { Faults = words[++i] == "none" ? [] : [.. words[i].Split(',').Select(static n => int.Parse(n, CultureInfo.InvariantCulture))] },
                     "--bug" => parsed with { Bug = Enum.Parse<PlantedBug>(words[++i]) },
                     "--trace" => parsed with { TraceFile = words[++i] },
+                    "--times" => parsed with { Times = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--first-only" => parsed with { StopsAtFirst = true },
                     "--no-shrink" => parsed with { Shrinks = false },
                     _ => throw new FormatException($"unknown word {words[i]}"),

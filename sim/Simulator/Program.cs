@@ -20,7 +20,17 @@ internal static class Program
         return parsed.Seed is { } seed ? Replay(parsed, seed) : RunMany(parsed);
     }
 
+    /// <summary>Stops at the first run that fails or differs, so that the trace file holds that run.</summary>
     private static int Replay(Arguments arguments, ulong seed)
+    {
+        RunResult first = RunOnce(arguments, seed), last = first;
+        bool HasPassed() => last.Findings.Count == 0 && last.TraceHash == first.TraceHash;
+        for (int run = 1; run < arguments.Times && HasPassed(); run++)
+            last = RunOnce(arguments, seed);
+        return HasPassed() ? 0 : Failed;
+    }
+
+    private static RunResult RunOnce(Arguments arguments, ulong seed)
     {
         RunPlan plan = arguments.PlanFor(seed);
         RunResult result;
@@ -39,7 +49,7 @@ internal static class Program
             + $"{result.Calls.Values.Sum()} calls, {result.Revisions} revisions, {result.Faults.Values.Sum()} faults"));
         foreach (Finding finding in result.Findings)
             Console.WriteLine($"FOUND {finding.Check}: {finding.Words}");
-        return result.Findings.Count == 0 ? 0 : Failed;
+        return result;
     }
 
     private static int RunMany(Arguments arguments)

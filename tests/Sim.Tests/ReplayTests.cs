@@ -1,3 +1,4 @@
+using System.Reflection;
 using Etcd.Simulation.Mutations;
 using Etcd.Simulation.Runs;
 
@@ -16,6 +17,15 @@ public sealed class ReplayTests
         Assert.Equal(first.Turns, second.Turns);
         Assert.True(first.Revisions > 50, $"only {first.Revisions} revisions");
     }
+
+    /// <summary>The simulator's lock knows by its field's name that all runs share it. Otherwise, its uses in earlier runs would change
+    /// where a run is preempted.</summary>
+    [Fact]
+    public void StaticLocks_AreNamedAsStaticFields() => Assert.Empty(
+        from type in typeof(ClusterRun).Assembly.GetTypes()
+        from member in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+        where member.FieldType.Name == "Lock" && !member.Name.StartsWith("s_", StringComparison.Ordinal)
+        select $"{type.Name}.{member.Name}");
 
     [Fact]
     public void Run_AnotherSeed_LeavesAnotherTrace() =>

@@ -15,8 +15,10 @@ internal static class AuthorityFolder
 {
     private const string RotationFile = "rotation.pem", CrossFile = "cross.pem", CompanyFile = "company.pem";
 
+    private static readonly Lock s_lock = new();
+
     /// <summary>Held by whoever reads or replaces these files.</summary>
-    public static Lock Lock { get; } = new();
+    public static Lock Lock => s_lock;
 
     /// <summary>The files that have a CA's key, if they exist.</summary>
     public static IEnumerable<string> SecretFiles(string folder) =>

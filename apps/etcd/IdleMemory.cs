@@ -1,4 +1,4 @@
-using Etcd.Foundation.Memory;
+using Etcd.Foundation.Platform;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
 

@@ -5,8 +5,8 @@ using Etcd.App.Bitnami;
 using Etcd.App.Commands;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting;
 using Etcd.Hosting.Commands;
 using Etcd.Hosting.Configuration;
@@ -31,7 +31,7 @@ internal static class Program
     private static async Task<int> Main(string[] arguments)
     {
         ProcessEnd.Arm();
-        ProcessEnd.IgnoreOtherSignals();
+        Signals.IgnoreOthers();
         StormCollections.Arm();
         try
         {
@@ -266,7 +266,7 @@ internal static class Program
         etcd Version: {MemberOptions.ServerVersion}
         Git SHA: {BuildInfo.Commit ?? "Not provided"}
         Go Version: none, .NET {Environment.Version}
-        Go OS/Arch: {(OperatingSystem.IsLinux() ? "linux" : OperatingSystem.IsMacOS() ? "darwin" : "windows")}/{RuntimeInformation.ProcessArchitecture switch { Architecture.X64 => "amd64", Architecture.Arm64 => "arm64", var other => other.ToString() }}
+        Go OS/Arch: {Os.Name}/{RuntimeInformation.ProcessArchitecture switch { Architecture.X64 => "amd64", Architecture.Arm64 => "arm64", var other => other.ToString() }}
         {BuildInfo.Lines}
         """;
 

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 
 namespace Etcdutl;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Client;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Benchmarks.Load;
 

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Archive.Stores;
 
@@ -36,7 +37,7 @@ internal sealed record ArchiveUrl(Cloud? Cloud, string Bucket, string Path)
         string path = Uri.UnescapeDataString(url[FileScheme.Length..]);
         if (!path.StartsWith('/') || path.Any(char.IsControl))
             throw Malformed($"{url} does not name an absolute path", "write three slashes, as in file:///var/backups/etcd");
-        string full = System.IO.Path.GetFullPath(OperatingSystem.IsWindows() ? path[1..] : path);
+        string full = System.IO.Path.GetFullPath(!Os.IsUnix && path is [_, _, ':', ..] ? path[1..] : path);
         return new ArchiveUrl(null, "", System.IO.Path.TrimEndingDirectorySeparator(full));
     }
 

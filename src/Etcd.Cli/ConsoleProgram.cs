@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using Etcd.Cli.Text;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Cli;
 

@@ -1,26 +1,14 @@
-using System.Runtime.InteropServices;
-using System.Security.Cryptography;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Cryptography;
 
-/// <summary>Random bytes that nobody can guess, from the system itself: the framework's generator needs OpenSSL on Linux. Thread-safe.</summary>
-public static partial class SecureRandom
+/// <summary>Random bytes that nobody can guess. Thread-safe.</summary>
+public static class SecureRandom
 {
-    /// <summary>Up to this many bytes, no signal interrupts the call (getrandom(2)).</summary>
-    private const int MostAtOnce = 256;
-
     public static byte[] GetBytes(int count)
     {
         byte[] bytes = new byte[count];
-        if (OperatingSystem.IsLinux())
-        {
-            for (int done = 0; done < count; done += MostAtOnce)
-                Fill(bytes.AsSpan(done, Math.Min(MostAtOnce, count - done)));
-        }
-        else
-        {
-            RandomNumberGenerator.Fill(bytes);
-        }
+        SystemRandom.Fill(bytes);
         return bytes;
     }
 
@@ -39,17 +27,4 @@ public static partial class SecureRandom
         }
         return text.ToString();
     }
-
-    private static unsafe void Fill(Span<byte> bytes)
-    {
-        fixed (byte* start = bytes)
-        {
-            // No more than the span holds.
-            if (getrandom(start, (nuint)bytes.Length, 0) != bytes.Length)
-                throw new CryptographicException($"getrandom: {Marshal.GetLastPInvokeErrorMessage()}");
-        }
-    }
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static unsafe partial nint getrandom(byte* buffer, nuint length, uint flags);
 }

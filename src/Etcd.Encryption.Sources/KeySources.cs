@@ -3,7 +3,7 @@ using Etcd.Cryptography;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Encryption.Sources.Tokens;
 using Etcd.Encryption.Sources.Vault;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Encryption.Sources;
 

@@ -1,19 +1,16 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation;
 
 /// <summary>Ends this process for certain, whatever hangs in it: a member that cannot go on must not stay as a process that serves nobody.</summary>
 /// <remarks>Only programs arm it. In a process that hosts a member as a library, a test for example, nothing here ends anything: the host
 /// learns of the failure from the member and decides.</remarks>
-public static unsafe partial class ProcessEnd
+public static class ProcessEnd
 {
     /// <summary>Exit status of a process that cannot go on; supervisors start it again.</summary>
     public const int BrokenStatus = 2;
-
-    private const int StandardError = 2;
-    private const nint DefaultAction = 0, Ignore = 1; // SIG_DFL, SIG_IGN
-    private const int LastSignal = 64;
 
     /// <summary>Time for an orderly end after a failure. Log lines and answers to clients need milliseconds; the rest is for slow disks.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(4);
@@ -23,9 +20,7 @@ public static unsafe partial class ProcessEnd
 
     private static readonly AsyncLocal<bool> s_isEssential = new();
 
-    // Looked up before it is needed: with a full heap, the first call of an imported function may fail.
-    private static delegate* unmanaged<int, void> s_exit;
-    private static delegate* unmanaged<int, byte*, nint, nint> s_write;
+    private static HardExit? s_exit;
     private static AutoResetEvent? s_deadlineMoved;
     private static long s_deadline = long.MaxValue; // By Environment.TickCount64.
     private static long s_fullHeapBytes;
@@ -39,11 +34,9 @@ public static unsafe partial class ProcessEnd
     /// <summary>For the program's Main: makes the other calls effective.</summary>
     public static void Arm()
     {
-        if (OperatingSystem.IsWindows() || s_deadlineMoved is not null)
+        if (s_exit is not null)
             return;
-        nint program = NativeLibrary.GetMainProgramHandle();
-        s_write = (delegate* unmanaged<int, byte*, nint, nint>)NativeLibrary.GetExport(program, "write");
-        s_exit = (delegate* unmanaged<int, void>)NativeLibrary.GetExport(program, "_exit");
+        s_exit = new HardExit();
         s_deadlineMoved = new AutoResetEvent(initialState: false);
         ReadHeapLimit();
         AppDomain.CurrentDomain.ProcessExit += static (_, _) => Exiting?.Invoke();
@@ -64,12 +57,14 @@ public static unsafe partial class ProcessEnd
     /// <param name="cause">What broke.</param>
     public static void Begin(Exception? cause)
     {
-        if (IsOutOfMemory(cause) && s_exit != null)
+        if (IsOutOfMemory(cause) && s_exit is not null)
         {
             // Nothing is allocated from here on.
-            Write("{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"out of memory; the process ends at once, so that its supervisor can start it again\","u8
+            s_exit.Exit(
+                BrokenStatus,
+                "{\"level\":\"fatal\",\"caller\":\"etcd\","u8
+                + "\"msg\":\"out of memory; the process ends at once, so that its supervisor can start it again\","u8
                 + "\"cure\":\"raise --memory-limit, the container's limit or MemoryMax= in the unit file\"}\n"u8);
-            s_exit(BrokenStatus);
         }
         Within(s_patience);
     }
@@ -94,29 +89,8 @@ public static unsafe partial class ProcessEnd
     /// <remarks>Returns only where there are no signals, and for process 1, which the kernel spares.</remarks>
     public static void BySignal(PosixSignal signal)
     {
-        int number = NumberOf(signal);
-        if (OperatingSystem.IsWindows() || Environment.ProcessId == 1 || number == 0)
-            return;
-        Exiting?.Invoke();
-        _ = SetAction(number, DefaultAction);
-        _ = Kill(Environment.ProcessId, number);
-        Thread.Sleep(s_signalDelivery);
-    }
-
-    /// <summary>Sends SIGTERM to another process. .NET can only kill one.</summary>
-    public static void Terminate(int processId) => _ = Kill(processId, signal: 15);
-
-    /// <summary>Makes the signals harmless that end a process by default and say nothing to this one: SIGUSR1 and its like.</summary>
-    public static void IgnoreOtherSignals()
-    {
-        if (!OperatingSystem.IsLinux())
-            return;
-        // SIGUSR1, SIGUSR2, SIGALRM, SIGXCPU, SIGXFSZ, SIGVTALRM, SIGPROF, SIGIO, SIGPWR.
-        foreach (int number in (ReadOnlySpan<int>)[10, 12, 14, 24, 25, 26, 27, 29, 30])
-            _ = SetAction(number, Ignore);
-        // The C library keeps 32 and 33 for itself, and the runtime stops threads with 34.
-        for (int number = 35; number <= LastSignal; number++)
-            _ = SetAction(number, Ignore);
+        if (Signals.TryRaiseUnhandled(signal, Exiting))
+            Thread.Sleep(s_signalDelivery);
     }
 
     /// <summary>A request handler that catches the exception would go on in a process where the next allocation fails, too. The same
@@ -140,18 +114,10 @@ public static unsafe partial class ProcessEnd
         return false;
     }
 
-    private static int NumberOf(PosixSignal signal) => signal switch
-    {
-        PosixSignal.SIGHUP => 1,
-        PosixSignal.SIGINT => 2,
-        PosixSignal.SIGTERM => 15,
-        _ => 0,
-    };
-
     private static void EndAtDeadline()
     {
         const int FeedMilliseconds = 1000;
-        HeapWatchdog? watchdog = HeapWatchdog.TryCreate((nint)s_exit, BrokenStatus, leastSeconds: 10 + (2 * Environment.ProcessorCount));
+        HeapWatchdog? watchdog = HeapWatchdog.TryCreate(s_exit!.Function, BrokenStatus, leastSeconds: 10 + (2 * Environment.ProcessorCount));
         while (true)
         {
             watchdog?.Feed();
@@ -160,19 +126,6 @@ public static unsafe partial class ProcessEnd
                 break;
             s_deadlineMoved!.WaitOne((int)Math.Min(left, FeedMilliseconds));
         }
-        Write("{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
-        s_exit(BrokenStatus);
+        s_exit.Exit(BrokenStatus, "{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
     }
-
-    private static void Write(ReadOnlySpan<byte> line)
-    {
-        fixed (byte* bytes = line)
-            _ = s_write(StandardError, bytes, line.Length);
-    }
-
-    [LibraryImport("libc", EntryPoint = "signal")]
-    private static partial nint SetAction(int signal, nint action);
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
 }

@@ -1,7 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;

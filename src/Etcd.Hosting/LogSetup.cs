@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 
 namespace Etcd.Hosting;

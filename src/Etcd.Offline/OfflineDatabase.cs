@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Offline;
 

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Offline;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Settings;
 using Microsoft.Win32.SafeHandles;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -22,7 +23,6 @@ public sealed class SelfSignedFiles
     private const int SerialBytes = 16;
     private const int DaysPerYear = 365;
 
-    private const UnixFileMode PrivateFolder = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode KeyMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode CertMode = KeyMode | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
@@ -220,10 +220,7 @@ public sealed class SelfSignedFiles
             return;
         if (Path.GetDirectoryName(folder) is { } parent)
             CreateFolder(parent);
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(folder);
-        else
-            Directory.CreateDirectory(folder, PrivateFolder);
+        RealFileSystem.CreatePrivateDirectory(folder);
     }
 
     private sealed record Dated(string Pem, DateTime From, DateTime Until)

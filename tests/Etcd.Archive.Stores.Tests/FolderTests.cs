@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Etcd.Archive.Stores.Folders;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.TestKit;
 
 namespace Etcd.Archive.Stores.Tests;

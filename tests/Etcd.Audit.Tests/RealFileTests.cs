@@ -4,6 +4,7 @@ using System.Runtime.Versioning;
 using Etcd.Audit.Writing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.TestKit;
 
 namespace Etcd.Audit.Tests;

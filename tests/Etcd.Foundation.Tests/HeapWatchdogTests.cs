@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation.Tests;
 

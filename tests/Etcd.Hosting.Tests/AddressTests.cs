@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
@@ -85,8 +86,8 @@ public sealed class AddressTests
     public void InterfaceAddress_ByName_IsFound()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has /proc/net/route");
-        Assert.Equal(IPAddress.Loopback, LocalAddresses.IPv4Of("lo"));
-        Assert.Null(LocalAddresses.IPv4Of("missing0"));
+        Assert.Equal(IPAddress.Loopback, LinuxSockets.IPv4Of("lo"));
+        Assert.Null(LinuxSockets.IPv4Of("missing0"));
     }
 
     private static void RequireIPv6() =>

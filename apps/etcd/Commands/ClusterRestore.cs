@@ -7,7 +7,7 @@ using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Protocol.Joining;
 using Etcd.Restoring;

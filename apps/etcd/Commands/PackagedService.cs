@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Etcd.Enrollment.Joining;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Settings;

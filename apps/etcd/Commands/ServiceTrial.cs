@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

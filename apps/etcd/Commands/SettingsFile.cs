@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Etcd.Foundation;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Files;
@@ -62,7 +63,7 @@ internal sealed class SettingsFile
 
     public void Save()
     {
-        if (_gainsSecret && File.Exists(Path) && !OperatingSystem.IsWindows())
+        if (_gainsSecret && File.Exists(Path) && Os.IsUnix)
             File.SetUnixFileMode(Path, File.GetUnixFileMode(Path) & ~UnixFileMode.OtherRead);
         AtomicFile.Write(Path, Encoding.UTF8.GetBytes(_text), _gainsSecret ? AtomicFile.KeyMode : AtomicFile.PublicMode);
     }

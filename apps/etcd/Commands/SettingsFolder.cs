@@ -1,4 +1,4 @@
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.App.Commands;
 
@@ -8,7 +8,7 @@ internal static class SettingsFolder
     /// <returns>False if the folder belongs to a third group, which it would have to be taken from.</returns>
     public static bool TryAdmit(string folder, FileOwner user)
     {
-        if (OperatingSystem.IsWindows() || FileOwner.Of(folder) is not { } owner || owner.UserId == user.UserId)
+        if (!Os.IsUnix || FileOwner.Of(folder) is not { } owner || owner.UserId == user.UserId)
             return true;
         UnixFileMode mode = File.GetUnixFileMode(folder);
         if (mode.HasFlag(owner.GroupId == user.GroupId ? UnixFileMode.GroupExecute : UnixFileMode.OtherExecute))

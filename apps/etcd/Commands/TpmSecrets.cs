@@ -2,7 +2,7 @@ using System.Text;
 using Etcd.Cli;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
@@ -110,7 +110,7 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
     private static void WritePublic(string path, byte[] content)
     {
         AtomicFile.Write(path, content, AtomicFile.PublicMode);
-        if (!OperatingSystem.IsWindows())
+        if (Os.IsUnix)
             File.SetUnixFileMode(path, AtomicFile.PublicMode);
     }
 

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Server.Boot;
@@ -47,7 +48,7 @@ internal static class UnitCheck
     /// <summary>systemd reads these files as root, so nobody else needs to.</summary>
     private static IEnumerable<string> FindReadableSecrets(ServerLaunch service) =>
         from path in service.Unit!.EnvironmentFiles.Except([FindConfigFile(service) ?? ""])
-        where !OperatingSystem.IsWindows() && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
+        where Os.IsUnix && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
             && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.OtherExecute)
         from name in ServiceVariables.FindSecretsIn(EnvironmentFile.ReadText(path)).Take(1)
         select $"every user can read {name} in {path}; run: chmod o-r {path}";

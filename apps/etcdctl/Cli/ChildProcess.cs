@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Foundation;
+using Etcd.Foundation.Platform;
 
 namespace Etcdctl.Cli;
 
@@ -30,7 +30,7 @@ internal static class ChildProcess
             using Process process = Process.Start(start)!;
             Task copying = terminal.IsConsole ? Task.CompletedTask : Task.WhenAll(
                 CopyAsync(process.StandardOutput.BaseStream, terminal.Out), CopyAsync(process.StandardError.BaseStream, terminal.Error));
-            using (stopping.Register(() => ChildSignals.AskToEnd(process)))
+            using (stopping.Register(() => Signals.AskToEnd(process)))
             {
                 if (!await EndsBeforeAsync(process, stopping, cancellationToken))
                     process.Kill(entireProcessTree: true);

@@ -6,6 +6,7 @@ using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
@@ -82,7 +83,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
 
     private string ReadKey()
     {
-        if (FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed")))
+        if (Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed")))
         {
             throw Invocation.BadArguments(
                 $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "

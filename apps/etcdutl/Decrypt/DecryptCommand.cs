@@ -2,6 +2,7 @@ using Etcd.Audit.Writing;
 using Etcd.Cli;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 using Etcdutl.Archive;
 

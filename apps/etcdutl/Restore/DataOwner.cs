@@ -1,4 +1,4 @@
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 using Etcd.Settings;
 

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Encryption;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
 using Etcd.Settings;

@@ -2,7 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Encryption;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 using Etcd.Pki.Text;
 using Etcd.Restoring;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Archive.Stores.Folders;
 
@@ -62,7 +63,7 @@ internal sealed class ArchiveFolder(string root)
         RequireRoot();
         // NFS remembers for up to a minute that a name is missing. Opening the folders makes it ask the server.
         foreach (string folder in FoldersUpFrom(Path.GetDirectoryName(path)!).Append(root).Reverse())
-            Names.Revalidate(folder);
+            AtomicNames.Revalidate(folder);
         return TryRead(path, mostBytes);
     }
 
@@ -93,7 +94,7 @@ internal sealed class ArchiveFolder(string root)
                 // Somebody else has deleted all of them.
             }
             foreach (string folder in FoldersUpFrom(files.Key))
-                Names.RemoveIfEmpty(folder);
+                AtomicNames.RemoveIfEmpty(folder);
         }
     }
 
@@ -160,7 +161,7 @@ internal sealed class ArchiveFolder(string root)
             try
             {
                 MakeFolders(Path.GetDirectoryName(path)!);
-                return Names.TryGive(temporary, path);
+                return AtomicNames.TryGive(temporary, path);
             }
             catch (DirectoryNotFoundException) when (attempt < MostAttempts && File.Exists(temporary))
             {
@@ -175,7 +176,7 @@ internal sealed class ArchiveFolder(string root)
             return;
         _syncedFolders.Clear();
         foreach (string folder in FoldersUpFrom(deepest).Reverse())
-            Names.MakeFolder(folder, SharedGroup.Of(root));
+            AtomicNames.MakeFolder(folder, SharedGroup.Of(root));
     }
 
     private void SyncFolders(string deepest)

@@ -1,5 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Archive.Stores.Folders;
 

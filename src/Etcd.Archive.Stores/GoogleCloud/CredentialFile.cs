@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Archive.Stores.Rest;
+using Etcd.Foundation.Platform;
 using static Etcd.Archive.Stores.Buckets.BucketErrors;
 using static Etcd.Archive.Stores.Rest.CloudSettings;
 
@@ -37,7 +38,7 @@ internal sealed class CredentialFile(string path, JsonFields json)
         $"cannot use Google's credentials in {path}: {reason}",
         $"set {PathVariable} to a service account's JSON key, or to a configuration for workload identity federation by file or URL");
 
-    private static string GcloudFolder() => OperatingSystem.IsWindows()
+    private static string GcloudFolder() => !Os.IsUnix
         ? $"{Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData)}/gcloud"
         : $"{Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)}/.config/gcloud";
 }

@@ -4,6 +4,7 @@ using Etcd.Audit.Records;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Foundation.Threading;
 
 namespace Etcd.Audit.Writing;

@@ -1,10 +1,10 @@
-using System.Runtime.InteropServices;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>The authorities that this machine trusts, found where Go looks for them.</summary>
-public static partial class SystemAuthorities
+public static class SystemAuthorities
 {
     private static readonly string[] s_files =
     [
@@ -27,16 +27,8 @@ public static partial class SystemAuthorities
         if (!OperatingSystem.IsLinux())
             return;
         foreach (string name in (ReadOnlySpan<string>)["SSL_CERT_FILE", "SSL_CERT_DIR"])
-        {
-            // A write makes .NET keep its own copy of the environment. Pool and child processes see that one; the search for authorities
-            // asks the C library.
-            Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name));
-            _ = setenv(name, "/dev/null", overwrite: 1);
-        }
+            NativeEnvironment.Set(name, "/dev/null");
     }
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int setenv(string name, string value, int overwrite);
 
     private static CertificatePool Read()
     {

@@ -1,5 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Settings;
 
 namespace Etcd.Encryption.Sources.Files;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Encryption.Sources.Tokens;
 
@@ -29,7 +30,7 @@ internal sealed unsafe class Cryptoki
     /// <summary>The library stays loaded: many start threads that outlive a call.</summary>
     public static Cryptoki Load(string module)
     {
-        if (OperatingSystem.IsWindows())
+        if (!Os.IsUnix)
             throw Invalid.Key("pkcs11: keys are not supported on Windows", "use file: or vault:");
         nint* functions = null;
         if (!NativeLibrary.TryLoad(module, out nint library) || !NativeLibrary.TryGetExport(library, "C_GetFunctionList", out nint list)

@@ -1,5 +1,6 @@
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Enrollment.Sealing;
 

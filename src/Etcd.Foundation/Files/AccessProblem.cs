@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation.Files;
 
@@ -7,9 +7,9 @@ namespace Etcd.Foundation.Files;
 /// <param name="Reason">Who owns it, what its permissions are, and who asks.</param>
 /// <param name="Owner">User name, or number; empty if the owner is not the reason.</param>
 /// <param name="User">Who this process runs as.</param>
-public sealed partial record AccessProblem(string Path, string Reason, string Owner, string User)
+public sealed record AccessProblem(string Path, string Reason, string Owner, string User)
 {
-    private const int MayExecute = 1, MayWrite = 2, MayRead = 4, NoEntry = 2, ReadOnlyFileSystem = 30; // X_OK, W_OK, R_OK, ENOENT, EROFS
+    private const int MayExecute = 1, MayWrite = 2, MayRead = 4; // X_OK, W_OK, R_OK
 
     /// <summary>A folder that this process may not enter: whether anything in it exists is unknown.</summary>
     public bool IsClosedFolder { get; init; }
@@ -33,18 +33,18 @@ public sealed partial record AccessProblem(string Path, string Reason, string Ow
 
     private static AccessProblem? Find(string path, int mode)
     {
-        if (!OperatingSystem.IsLinux() || FileStatus.Read(path) is not { } status || access(path, mode) == 0)
+        if (FileStatus.Read(path) is not { } status)
             return null;
-        int error = Marshal.GetLastPInvokeError(); // Every other call to the system replaces it.
-        if (error == NoEntry)
+        int error = FileStatus.CheckAccess(path, mode);
+        if (error is 0 or Errno.NotFound)
             return null; // A running member renames and deletes its files.
         string user = FileStatus.CurrentUser;
-        if (error == ReadOnlyFileSystem)
+        if (error == Errno.ReadOnlyFileSystem)
             return new AccessProblem(path, $"{path} is on a file system that is mounted read-only", "", user);
         bool isFolder = Directory.Exists(path);
         return new AccessProblem(path, $"{path} belongs to user {status.Owner} (mode {Print(status.Permissions, isFolder)}), and the server runs as user {user}", status.Owner, user)
         {
-            IsClosedFolder = isFolder && access(path, MayExecute) != 0,
+            IsClosedFolder = isFolder && FileStatus.CheckAccess(path, MayExecute) != 0,
         };
     }
 
@@ -54,7 +54,4 @@ public sealed partial record AccessProblem(string Path, string Reason, string Ow
         const string Letters = "rwxrwxrwx";
         return (isFolder ? "d" : "-") + string.Concat(Letters.Select((letter, i) => ((int)permissions >> (Letters.Length - 1 - i) & 1) == 1 ? letter : '-'));
     }
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int access(string path, int mode);
 }

@@ -1,16 +1,18 @@
+using Etcd.Foundation.Platform;
+
 namespace Etcd.Foundation.Files;
 
 /// <summary>Recognizes the disk errors that have a cure of their own.</summary>
 public static class DiskErrors
 {
-    private const int InputOutput = 5, NoSpace = 28, QuotaExceeded = 122; // EIO, ENOSPC, EDQUOT
     private const int WindowsDiskFull = unchecked((int)0x80070070); // ERROR_DISK_FULL
 
     /// <summary>The disk, or this user's share of it, is full: an operator can make room.</summary>
-    public static bool IsNoSpace(Exception error) => error is IOException { HResult: NoSpace or QuotaExceeded or WindowsDiskFull };
+    public static bool IsNoSpace(Exception error) =>
+        error is IOException && (error.HResult is Errno.NoSpace or WindowsDiskFull || error.HResult == Errno.QuotaExceeded);
 
     /// <summary>The device or the file system has failed, so no setting or permission is the cause.</summary>
-    public static bool IsOfDevice(Exception error) => error is IOException { HResult: InputOutput };
+    public static bool IsOfDevice(Exception error) => error is IOException { HResult: Errno.InputOutput };
 
     /// <summary>What to do about such a failure.</summary>
     public static string FixFor(string files) =>
@@ -32,6 +34,7 @@ public static class DiskErrors
         if (!files.LacksRoom(directory, bytes, out long free))
             return;
         throw new IOException(
-            $"write {path}: no space left on device: it needs {(bytes / 1_000_000) + 1} MB, and {free / 1_000_000} MB are free", NoSpace);
+            $"write {path}: no space left on device: it needs {(bytes / 1_000_000) + 1} MB, and {free / 1_000_000} MB are free",
+            Errno.NoSpace);
     }
 }

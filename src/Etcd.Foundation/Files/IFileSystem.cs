@@ -52,6 +52,9 @@ public interface IFileSystem
     /// <summary>Renames a file or directory; an existing target file is replaced atomically.</summary>
     void Rename(string from, string to);
 
+    /// <summary>False on Windows, where a directory cannot be renamed or deleted while a file in it is open.</summary>
+    bool MovesDirectoriesInUse => true;
+
     /// <summary>fsync of a directory: makes creations, deletions and renames in it durable.</summary>
     void SyncDirectory(string path);
 }
@@ -101,6 +104,9 @@ public interface IFile : IDisposable
     /// <summary>Maps the file read-only. Writes through this <see cref="IFile"/> become visible in the mapping.</summary>
     /// <param name="length">Bytes of address space; may be larger than the file, but bytes after its end must not be touched.</param>
     IFileMapping Map(long length);
+
+    /// <summary>False on Windows, where a map ends with the file as it was then, and a mapped file cannot shrink.</summary>
+    bool ResizesUnderMaps => true;
 
     /// <summary>Gives it the owner, group, mode and ACL of another file, where files have such rights.</summary>
     /// <exception cref="IOException">Some of them could not be given; the others were.</exception>

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Platform;
 using Etcd.Foundation.Threading;
 using Microsoft.Win32.SafeHandles;
 
@@ -10,7 +11,9 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     private readonly SafeFileHandle _handle = handle;
     private readonly FileUse _use = new(handle);
-    private bool _hasFlock;
+    private FileLockKind? _lock;
+
+    public SafeFileHandle Handle => _handle;
 
     public string Path { get; } = path;
 
@@ -19,10 +22,12 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     /// <summary>Whether <see cref="Path"/> still leads to this file; true if the system does not say.</summary>
     public bool HasItsName => FileStatus.IsAt(_handle, Path);
 
+    public bool ResizesUnderMaps => Os.IsUnix;
+
     public bool HasOtherUsers => FileStatus.HasNoName(_handle) && IsOnlyUser == false;
 
     /// <summary>Whether nobody else has the file open or mapped; null if the kernel does not say that of other processes.</summary>
-    private bool? IsOnlyUser => _use.IsOnlyOne ? Posix.IsOnlyDescriptor(_handle) : false;
+    private bool? IsOnlyUser => _use.IsOnlyOne ? Os.Files.IsOnlyDescriptor(_handle) : false;
 
     public int Read(long offset, Span<byte> buffer)
     {
@@ -39,14 +44,13 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public int ReadUncached(long offset, Span<byte> buffer)
     {
-        const int InputOutputError = 5;
-        using SafeFileHandle? direct = OperatingSystem.IsLinux() ? Posix.TryReopenDirect(_handle) : null;
+        using SafeFileHandle? direct = Os.Files.TryReopenDirect(_handle);
         try
         {
             if (direct is not null && RandomAccess.Read(direct, buffer, offset) == buffer.Length)
                 return buffer.Length;
         }
-        catch (Exception unfit) when (unfit is ArgumentException or IOException { HResult: not InputOutputError })
+        catch (Exception unfit) when (unfit is ArgumentException or IOException { HResult: not Errno.InputOutput })
         {
             // The file system wants another alignment.
         }
@@ -69,49 +73,37 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void Preallocate(long length)
     {
-        if (Length >= length)
-            return;
-        if (!OperatingSystem.IsLinux() || !Posix.TryAllocate(_handle, length))
-            RandomAccess.SetLength(_handle, length);
+        if (Length < length)
+            Os.Files.Preallocate(_handle, length);
     }
 
     public void SyncData()
     {
         ThreadRules.AssertMayBlock("a file is synced");
-        if (OperatingSystem.IsLinux())
-            Posix.SyncData(_handle, Path);
-        else
-            RandomAccess.FlushToDisk(_handle);
+        Os.Files.SyncData(_handle, Path);
     }
 
     public void Sync()
     {
         ThreadRules.AssertMayBlock("a file is synced");
-        if (OperatingSystem.IsLinux())
-            Posix.Sync(_handle, Path);
-        else
-            RandomAccess.FlushToDisk(_handle);
+        Os.Files.Sync(_handle, Path);
     }
 
     public bool TryLock(FileLockKind kind)
     {
-        if (OperatingSystem.IsWindows())
-            return true;
-        bool isLocked = Posix.TryLock(_handle, kind, Path);
-        _hasFlock |= isLocked && kind is FileLockKind.FlockExclusive or FileLockKind.FlockShared;
-        return isLocked;
+        // On Windows, a second lock would conflict with the first.
+        if (_lock != kind && !Os.Files.TryLock(_handle, kind, Path))
+            return false;
+        _lock = kind;
+        return true;
     }
 
-    public IFileMapping Map(long length) => new RealFileMapping(_handle, length, Path);
+    public IFileMapping Map(long length) => Os.Files.Map(_handle, length, Path);
 
     public void CopyRightsOf(IFile other)
     {
-        if (other is not RealFile real)
-            return;
-        if (OperatingSystem.IsLinux())
-            FileRights.Copy(real._handle, _handle);
-        else if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(_handle, File.GetUnixFileMode(real._handle));
+        if (other is RealFile real)
+            Os.Files.CopyRights(real, this);
     }
 
     public void LeaveCache(long finalBytes)
@@ -122,18 +114,15 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
             PageCache.Evict(_handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
-    public void DropCache(long offset, long length)
-    {
-        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
-            CacheDrop.Run(this, _handle, offset, Math.Min(length, Length - offset));
-    }
+    public void DropCache(long offset, long length) => Os.Files.DropCache(this, offset, length);
 
     public void FreeSlowly(CancellationToken hurry)
     {
         const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
         if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || IsOnlyUser != true)
             return;
-        Posix.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!); // A power cut must not bring half of it back.
+        // A power cut must not bring half of it back.
+        Os.Files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!);
         for (long length = Length - PieceBytes; length > 0 && !hurry.IsCancellationRequested; length -= PieceBytes)
         {
             SetLength(length);
@@ -144,8 +133,8 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     public void Dispose()
     {
         // Closing is not enough while another thread starts a process: until its exec, the child shares the descriptor and its lock.
-        if (_hasFlock && !_handle.IsClosed)
-            Posix.Unlock(_handle);
+        if (_lock is { } kind && !_handle.IsClosed)
+            Os.Files.Unlock(_handle, kind);
         _handle.Dispose();
         _use.Dispose();
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.Networking.Sockets;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Hosting.Configuration;
 
@@ -34,7 +34,7 @@ internal static class DefaultHost
             .Select(static line => line.Split('\t', StringSplitOptions.TrimEntries))
             .Where(static route => route.Length > MetricColumn && route[DestinationColumn] == "00000000")
             .MinBy(static route => int.Parse(route[MetricColumn], CultureInfo.InvariantCulture))?[0];
-        return name is null ? null : LocalAddresses.IPv4Of(name)?.ToString();
+        return name is null ? null : LinuxSockets.IPv4Of(name)?.ToString();
     }
 
     // Compat: Go looks for this one spelling, and so keeps "localhost" for [::].

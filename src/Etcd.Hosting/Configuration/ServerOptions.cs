@@ -1,8 +1,8 @@
 using Etcd.Api;
 using Etcd.Console;
 using Etcd.Cryptography.EncryptedKeys;
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Pods;
 using Etcd.Hosting.Tracing;

@@ -5,6 +5,7 @@ using Etcd.Enrollment;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;

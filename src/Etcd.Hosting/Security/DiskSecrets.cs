@@ -3,6 +3,7 @@ using Etcd.Audit.Writing;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Errors;
@@ -68,7 +69,8 @@ internal sealed class DiskSecrets(ServerOptions options)
 
     private static Kind KindOf(string secret) => OutsideService.Of(secret) == OutsideService.Vault ? Kind.KeySource : Kind.BucketLogin;
 
-    private static bool IsOnDisk(string path) => FileStatus.Read(path) is { IsStream: false } && !MemoryFiles.Has(path);
+    private static bool IsOnDisk(string path) =>
+        (FileStatus.Read(path) is { } status ? !status.IsStream : !Os.IsUnix && Path.Exists(path)) && !MemoryFiles.Has(path);
 
     private static bool IsProtected(string path) => new ScannedFile(path).IsProtected;
 

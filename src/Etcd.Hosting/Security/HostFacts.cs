@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.Listening;

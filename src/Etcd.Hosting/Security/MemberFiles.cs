@@ -1,6 +1,6 @@
 using Etcd.Audit.Writing;
 using Etcd.Enrollment.Authority;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Protocol.Security;

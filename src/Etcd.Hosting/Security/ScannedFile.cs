@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Pem;
 
 namespace Etcd.Hosting.Security;

@@ -1,4 +1,4 @@
-using Etcd.Networking.Sockets;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Http;
 

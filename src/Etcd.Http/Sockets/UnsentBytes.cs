@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Http.Sockets;
 
@@ -9,16 +10,13 @@ namespace Etcd.Http.Sockets;
 internal static class UnsentBytes
 {
     private const int NotSentLowWaterMark = 25; // TCP_NOTSENT_LOWAT
-
-    private static readonly byte[] s_limit = BitConverter.GetBytes(128 * 1024);
+    private const int MostBytes = 128 * 1024;
 
     public static void Limit(Socket socket)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         try
         {
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWaterMark, s_limit);
+            LinuxSockets.SetOption(socket, (int)SocketOptionLevel.Tcp, NotSentLowWaterMark, MostBytes);
         }
         catch (SocketException)
         {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Networking.Dns;
 
@@ -11,9 +12,9 @@ public sealed class DnsResolver(ResolverSettings settings)
     private const int LargestDatagram = 4096;
 
     /// <summary>The resolver of this machine.</summary>
-    /// <param name="configuration">In the form of resolv.conf(5).</param>
+    /// <param name="configuration">In the form of resolv.conf(5). Windows has the settings with its network cards.</param>
     public static DnsResolver FromFile(string configuration = "/etc/resolv.conf") =>
-        new(ResolverSettings.Read(File.Exists(configuration) ? File.ReadLines(configuration) : []));
+        new(ResolverSettings.Read(File.Exists(configuration) ? File.ReadLines(configuration) : WindowsDns.AsResolvConf()));
 
     /// <summary>The SRV records of a name, lowest priority number first. A short name is completed from the search list.</summary>
     /// <exception cref="DnsLookupException">There are none, or no server answered; the text is Go's.</exception>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Networking.Polling;
 

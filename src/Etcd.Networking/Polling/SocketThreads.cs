@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Etcd.Foundation.Platform;
 using Etcd.Foundation.Threading;
 
 namespace Etcd.Networking.Polling;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Networking.Sockets;
 
@@ -96,7 +97,7 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
 
     private static void SetReuse(Socket socket, int option, bool isOn)
     {
-        if (OperatingSystem.IsLinux() && socket.AddressFamily != AddressFamily.Unix)
-            socket.SetRawSocketOption(SocketLevel, option, BitConverter.GetBytes(isOn ? 1 : 0));
+        if (socket.AddressFamily != AddressFamily.Unix)
+            LinuxSockets.SetOption(socket, SocketLevel, option, isOn ? 1 : 0);
     }
 }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Networking.Sockets;
 
@@ -34,8 +34,8 @@ public static class UnixListener
     /// <summary>A process that was killed leaves its socket's file, which would block the name for ever.</summary>
     private static void RemoveLeftover(UnixDomainSocketEndPoint address, string path)
     {
-        // Compat: Go's etcd removes whatever has the name.
-        if (FileStatus.Read(path) is { IsSocket: false })
+        // Compat: Go's etcd removes whatever has the name. On Windows, a socket is known only by its lack of content.
+        if (FileStatus.Read(path) is { } status ? !status.IsSocket : new FileInfo(path) is { Exists: true, Length: > 0 })
             throw new IOException($"{path} is a file that is not a socket");
         if (IsServed(address))
             throw new SocketException((int)SocketError.AddressAlreadyInUse);

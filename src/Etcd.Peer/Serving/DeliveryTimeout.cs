@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 using Etcd.Networking.Polling;
 using Microsoft.AspNetCore.Http;
 
@@ -13,12 +14,11 @@ internal static class DeliveryTimeout
 
     public static void Set(HttpContext http, TimeSpan timeout)
     {
-        if (!OperatingSystem.IsLinux() || http.Features.Get<ConnectedSocket>() is not { } connection)
+        if (http.Features.Get<ConnectedSocket>() is not { } connection)
             return;
         try
         {
-            connection.Socket.SetRawSocketOption(
-                (int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes((int)timeout.TotalMilliseconds));
+            LinuxSockets.SetOption(connection.Socket, (int)SocketOptionLevel.Tcp, UserTimeout, (int)timeout.TotalMilliseconds);
         }
         catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {

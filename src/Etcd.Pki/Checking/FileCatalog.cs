@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -114,7 +115,7 @@ internal sealed class FileCatalog
 
     private void CheckMode(string path)
     {
-        if (OperatingSystem.IsWindows())
+        if (!Os.IsUnix)
             return;
         const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
         if ((File.GetUnixFileMode(path) & Others) != UnixFileMode.None)

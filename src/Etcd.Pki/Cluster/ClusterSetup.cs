@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
@@ -68,8 +69,8 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
     {
         try
         {
-            if (isPrivate && !OperatingSystem.IsWindows())
-                Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            if (isPrivate)
+                RealFileSystem.CreatePrivateDirectory(folder);
             else
                 Directory.CreateDirectory(folder);
         }

@@ -66,7 +66,7 @@ public static class AtomicFile
     {
         try
         {
-            File.Move(from, to, overwrite: true);
+            RealFileSystem.Instance.Rename(from, to);
             SyncFolderOf(RealFileSystem.Instance, to);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

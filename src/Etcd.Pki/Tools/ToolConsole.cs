@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 

@@ -5,6 +5,7 @@ using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Protocol.Joining;

@@ -5,6 +5,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 
 namespace Etcd.Server.Tokens;
@@ -96,7 +97,7 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
     private static void WarnIfOthersCanRead(string? path, Logger log)
     {
         const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
-        if (string.IsNullOrEmpty(path) || OperatingSystem.IsWindows() || (File.GetUnixFileMode(path) & Others) == UnixFileMode.None)
+        if (string.IsNullOrEmpty(path) || !Os.IsUnix || (File.GetUnixFileMode(path) & Others) == UnixFileMode.None)
             return;
         log.Warn("the key that signs tokens can be read by other users of this machine", ("path", path), ("cure", $"chmod 0600 {path}"));
     }

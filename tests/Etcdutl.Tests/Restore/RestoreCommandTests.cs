@@ -3,6 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Client;
 using Etcd.Client.V2;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;

@@ -6,6 +6,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
@@ -208,7 +209,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     private void HandOver(string root, string[] folders)
     {
         string data = member.PathOf(_options.Member.SnapDirectory);
-        if (OperatingSystem.IsWindows() || !FileOwner.CanBeSet || FileOwner.Of(data) is not { } owner)
+        if (!Os.IsUnix || !FileOwner.CanBeSet || FileOwner.Of(data) is not { } owner)
             return;
         // Data that was handed over by `chown -R USER` is still in root's group.
         if (!SettingsFolder.TryAdmit(root, owner.GroupId == 0 ? FileOwner.Find(owner.Name) ?? owner : owner))

@@ -1,4 +1,4 @@
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 using Microsoft.Win32.SafeHandles;
 

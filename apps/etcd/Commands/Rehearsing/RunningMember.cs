@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Boot;

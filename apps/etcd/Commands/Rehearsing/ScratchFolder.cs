@@ -1,5 +1,6 @@
 using Etcd.Cli.Text;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 
 namespace Etcd.App.Commands.Rehearsing;

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Etcd.Doctor.Facts;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Store.Membership;
@@ -149,7 +149,7 @@ internal sealed class StartTrial
             using var guard = new OrphanGuard(server);
             if (await WaitUntilServingAsync(server, patience.Token) is not { } served)
                 return null;
-            ProcessEnd.Terminate(server.Id);
+            Signals.AskToEnd(server);
             await server.WaitForExitAsync(patience.Token);
             return served;
         }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Etcd.Cli;
+using Etcd.Foundation.Platform;
 
 namespace Etcdctl.Commands.LocalConsole;
 
@@ -11,9 +12,8 @@ internal sealed class BrowserStart(Terminal terminal) : IDisposable
     private DirectoryInfo? _folder;
 
     /// <summary>Null without a desktop, where xdg-open would start a text browser in this terminal.</summary>
-    private string? Browser => Variable("BROWSER") ?? (OperatingSystem.IsMacOS() ? "open"
-        : OperatingSystem.IsWindows() ? "explorer"
-        : (Variable("DISPLAY") ?? Variable("WAYLAND_DISPLAY")) is null ? null : "xdg-open");
+    private string? Browser => Variable("BROWSER") ?? Os.DesktopOpener
+        ?? ((Variable("DISPLAY") ?? Variable("WAYLAND_DISPLAY")) is null ? null : "xdg-open");
 
     public void Open(string address)
     {

@@ -1,10 +1,10 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation.FailPoints.Control;
 
 /// <summary>Which fail points are set. Thread-safe.</summary>
-internal sealed partial class FailPointTable(IReadOnlyList<string> names, Random chance, Action<string> die)
+internal sealed class FailPointTable(IReadOnlyList<string> names, Random chance, Action<string> die)
 {
     /// <summary>Exit code of a program that Go's runtime ends after a panic.</summary>
     private const int PanicExitCode = 2;
@@ -91,9 +91,6 @@ internal sealed partial class FailPointTable(IReadOnlyList<string> names, Random
     private static void Die(string message)
     {
         Console.Error.WriteLine(message);
-        ExitNow(PanicExitCode);
+        new HardExit().Exit(PanicExitCode, lastLine: []);
     }
-
-    [LibraryImport("libc", EntryPoint = "_exit")]
-    private static partial void ExitNow(int code);
 }

@@ -1,10 +1,13 @@
+using System.Runtime.Versioning;
+using Etcd.Foundation.Files;
 using Microsoft.Win32.SafeHandles;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>Implements <see cref="IFile.DropCache"/> on Linux.</summary>
 /// <remarks>Once a page that ext4 has failed to write leaves the cache, reads of it can fail until the volume is mounted again. So each
 /// part is copied first, and such a page is written again from the copy.</remarks>
+[SupportedOSPlatform("linux")]
 internal static class CacheDrop
 {
     /// <summary>The size of a large page, which the kernel keeps if a range covers it only in part.</summary>
@@ -15,7 +18,7 @@ internal static class CacheDrop
         byte[] cached = GC.AllocateUninitializedArray<byte>(PartBytes);
         long first = offset / PartBytes * PartBytes, end = first;
         // Before the first read, whose read-ahead would make the preallocated rest of a file count as data.
-        while (end < offset + length && Posix.MayHaveDataFrom(handle, end))
+        while (end < offset + length && MayHaveDataFrom(handle, end))
             end += PartBytes;
         for (long start = first; start < end; start += PartBytes)
         {
@@ -31,6 +34,13 @@ internal static class CacheDrop
                 PageCache.Evict(handle, start, PartBytes);
             }
         }
+    }
+
+    /// <summary>False if nothing was ever written at or after that offset.</summary>
+    private static bool MayHaveDataFrom(SafeFileHandle handle, long offset)
+    {
+        const int SeekData = 3, NoMoreData = 6; // SEEK_DATA, ENXIO
+        return LinuxLibc.lseek(handle, offset, SeekData) >= 0 || Errno.Last != NoMoreData;
     }
 
     private static void RewriteUnreadable(RealFile file, long start, ReadOnlySpan<byte> cached)

@@ -1,6 +1,7 @@
 using System.Globalization;
+using Etcd.Foundation.Files;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>Finds the process that keeps a file locked, so that a refusal can name it.</summary>
 internal static class LockHolder
@@ -12,7 +13,7 @@ internal static class LockHolder
     /// <returns>Null if nobody holds the lock, or the system does not show who does: a process of another user or container.</returns>
     public static int? Find(string path)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
             return null;
         string wanted = RealFileSystem.Instance.ResolvePath(path);
         try

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Etcd.Foundation.Memory;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>The C library's heap, which holds the state of each TLS connection.</summary>
 public static unsafe class NativeHeap

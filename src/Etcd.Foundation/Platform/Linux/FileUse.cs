@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>One descriptor or memory map that this process has of a file. Thread-safe.</summary>
 /// <remarks>Truncating a mapped file kills its reader with SIGBUS. The process counts its own uses, because the kernel does not report

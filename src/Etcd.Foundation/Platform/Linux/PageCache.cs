@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>Hints to the kernel's cache of files. None fails, and none changes what a read returns.</summary>
-internal static unsafe partial class PageCache
+internal static unsafe class PageCache
 {
     private const int WillNeed = 3, DontNeed = 4;
     private const long ReadAheadBytes = 128 * 1024, ReleasedAtOnceBytes = 4 << 20;
@@ -13,17 +14,19 @@ internal static unsafe partial class PageCache
     /// heap.</summary>
     public static long Bytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
 
+    [UnsupportedOSPlatform("windows")]
     public static void Prefetch(byte* map, long offset, long length)
     {
         // Linux reads no more than the device's read-ahead (128 KiB unless configured) per call, whatever the call asks for.
         for (long start = PageStart(offset), end = offset + length; start < end; start += ReadAheadBytes)
-            _ = madvise(map + start, (nuint)Math.Min(ReadAheadBytes, end - start), WillNeed);
+            _ = Libc.madvise(map + start, (nuint)Math.Min(ReadAheadBytes, end - start), WillNeed);
     }
 
     /// <summary>As <see cref="Prefetch"/>.</summary>
     /// <returns>The runs of pages that it may have brought in: none if the disk was not asked, else those that nobody has read through this
     /// map.</returns>
     /// <remarks><c>mincore</c> would be exact, but a unit with <c>SystemCallFilter=@system-service</c> kills its caller.</remarks>
+    [UnsupportedOSPlatform("windows")]
     public static List<(long Offset, long Length)> PrefetchAndFindNew(byte* map, long offset, long length)
     {
         long blocks = CountBlocksRead();
@@ -32,19 +35,20 @@ internal static unsafe partial class PageCache
     }
 
     /// <summary>The pages stay in the cache, and stop counting as memory of this process until they are read again.</summary>
+    [UnsupportedOSPlatform("windows")]
     public static void Release(byte* map, long offset, long length)
     {
         // In parts: the heap cannot grow during a call.
         for (long start = offset, end = offset + length; start < end; start += ReleasedAtOnceBytes)
-            _ = madvise(map + start, (nuint)Math.Min(ReleasedAtOnceBytes, end - start), DontNeed);
+            _ = Libc.madvise(map + start, (nuint)Math.Min(ReleasedAtOnceBytes, end - start), DontNeed);
     }
 
     public static void Evict(SafeFileHandle file, long offset, long length)
     {
         try
         {
-            if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
-                _ = posix_fadvise(file, offset, length, DontNeed);
+            if (Os.IsLinux && Environment.Is64BitProcess)
+                _ = LinuxLibc.posix_fadvise(file, offset, length, DontNeed);
         }
         catch (ObjectDisposedException)
         {
@@ -57,7 +61,7 @@ internal static unsafe partial class PageCache
     {
         const int OfThread = 1, UsageWords = 18, BlocksReadWord = 11; // RUSAGE_THREAD, struct rusage, ru_inblock
         Span<long> usage = stackalloc long[UsageWords];
-        return OperatingSystem.IsLinux() && Environment.Is64BitProcess && getrusage(OfThread, usage) == 0 ? usage[BlocksReadWord] : 0;
+        return Os.IsLinux && Environment.Is64BitProcess && LinuxLibc.getrusage(OfThread, usage) == 0 ? usage[BlocksReadWord] : 0;
     }
 
     private static List<(long Offset, long Length)> FindUnmapped(byte* map, long offset, long length)
@@ -93,13 +97,4 @@ internal static unsafe partial class PageCache
     }
 
     private static long PageStart(long offset) => offset / Environment.SystemPageSize * Environment.SystemPageSize;
-
-    [LibraryImport("libc")]
-    private static partial int madvise(byte* address, nuint length, int advice);
-
-    [LibraryImport("libc")]
-    private static partial int getrusage(int who, Span<long> usage);
-
-    [LibraryImport("libc")]
-    private static partial int posix_fadvise(SafeFileHandle fd, long offset, long length, int advice);
 }

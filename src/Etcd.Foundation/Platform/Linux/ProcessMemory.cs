@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 
-namespace Etcd.Foundation;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>The memory of this process as a whole.</summary>
-public static partial class ProcessMemory
+public static class ProcessMemory
 {
     private const int Current = 1, Future = 2, OnFault = 4; // MCL_…
 
@@ -12,11 +12,8 @@ public static partial class ProcessMemory
     /// <returns>Null, or the system's reason why not.</returns>
     public static string? TryLock()
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
             return "only Linux can do it";
-        return mlockall(Current | Future | OnFault) == 0 ? null : Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
+        return LinuxLibc.mlockall(Current | Future | OnFault) == 0 ? null : Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
     }
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int mlockall(int flags);
 }

@@ -1,25 +1,27 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>The user and the group that a file belongs to.</summary>
-public readonly partial record struct FileOwner(uint UserId, uint GroupId)
+public readonly record struct FileOwner(uint UserId, uint GroupId)
 {
     /// <summary>Only root may give files away.</summary>
-    public static bool CanBeSet => OperatingSystem.IsLinux() && geteuid() == 0;
+    public static bool CanBeSet => Os.IsUnix && Libc.geteuid() == 0;
 
-    public bool IsCurrentUser => geteuid() == UserId;
+    public bool IsCurrentUser => Os.IsUnix && Libc.geteuid() == UserId;
 
     /// <summary>The user's name, or number where it has none.</summary>
     public string Name => new FileStatus(UserId, Mode: 0).Owner;
 
     /// <summary>Whether this process may give its files to that group. Ask first, because a unit with
     /// <c>SystemCallFilter=~@privileged</c> kills a program that tries.</summary>
+    [UnsupportedOSPlatform("windows")]
     public static bool CanSetGroup(uint group)
     {
-        uint[] groups = new uint[Math.Max(getgroups(0, []), 0)];
-        return CanBeSet || getegid() == group || (getgroups(groups.Length, groups) > 0 && groups.Contains(group));
+        uint[] groups = new uint[Math.Max(Libc.getgroups(0, []), 0)];
+        return CanBeSet || Libc.getegid() == group || (Libc.getgroups(groups.Length, groups) > 0 && groups.Contains(group));
     }
 
     /// <returns>Null if the file is not there, or the system does not say.</returns>
@@ -40,19 +42,9 @@ public readonly partial record struct FileOwner(uint UserId, uint GroupId)
     /// <exception cref="IOException">The system refuses.</exception>
     public void Take(string path)
     {
-        if (lchown(path, UserId, GroupId) != 0)
+        if (!Os.IsUnix)
+            throw new IOException($"chown {Name} {path}: Windows has no such owners");
+        if (Libc.lchown(path, UserId, GroupId) != 0)
             throw new IOException($"chown {Name} {path}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
-
-    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int lchown(string path, uint user, uint group);
-
-    [LibraryImport("libc")]
-    private static partial uint geteuid();
-
-    [LibraryImport("libc")]
-    private static partial uint getegid();
-
-    [LibraryImport("libc")]
-    private static partial int getgroups(int count, Span<uint> groups);
 }

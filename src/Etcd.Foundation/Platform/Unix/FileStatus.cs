@@ -1,20 +1,20 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>Whose a file is, what it is, and what its owner lets others do with it.</summary>
 /// <param name="UserId">Of the owner.</param>
 /// <param name="Mode">Type and permissions, as <c>stat</c> gives them.</param>
-public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
+public readonly unsafe record struct FileStatus(uint UserId, int Mode)
 {
     private const int TypeMask = 0xF000, Socket = 0xC000, Pipe = 0x1000, CharacterDevice = 0x2000;
     private const int CurrentDirectory = -100; // AT_FDCWD
-    private const int OfDescriptor = 0x1000; // AT_EMPTY_PATH
+    private const int OfDescriptor = 0x1000, AskTheServer = 0x2000; // AT_EMPTY_PATH, AT_STATX_FORCE_SYNC
     private const uint BasicFields = 0x7FF; // STATX_BASIC_STATS
     private const int StatusBytes = 256, UserOffset = 20, GroupOffset = 24, ModeOffset = 28, InodeOffset = 32, DeviceOffset = 136;
 
-    public uint GroupId { get; private init; }
+    public uint GroupId { get; internal init; }
 
     public bool IsSocket => (Mode & TypeMask) == Socket;
 
@@ -30,10 +30,11 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     public string Group => NameIn("/etc/group", GroupId);
 
     /// <summary>The user that this process acts as.</summary>
-    public static string CurrentUser => OperatingSystem.IsWindows() ? Environment.UserName : UserName(geteuid());
+    public static string CurrentUser => Os.IsLinux ? UserName(Libc.geteuid()) : Environment.UserName;
 
     /// <returns>Null if the file is not there, or the system does not say.</returns>
-    public static FileStatus? Read(string path) => Read(CurrentDirectory, path, 0);
+    public static FileStatus? Read(string path) =>
+        Os.IsLinux ? Read(CurrentDirectory, path, 0) : Os.IsUnix ? RuntimeStat.Read(path) : null;
 
     /// <summary>What tells a file or folder from a copy under the same name.</summary>
     /// <returns>Null if it is not there, or the system does not say.</returns>
@@ -45,7 +46,7 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     private static (ulong Device, ulong Inode)? IdentityOf(int folder, string path, int flags)
     {
         byte* status = stackalloc byte[StatusBytes];
-        return OperatingSystem.IsLinux() && statx(folder, path, flags, BasicFields, status) == 0
+        return Os.IsLinux && LinuxLibc.statx(folder, path, flags, BasicFields, status) == 0
             ? (*(ulong*)(status + DeviceOffset), *(ulong*)(status + InodeOffset))
             : null;
     }
@@ -54,32 +55,37 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
 
     private static FileStatus? Read(int folder, string path, int flags)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
             return null;
         byte* status = stackalloc byte[StatusBytes];
-        return statx(folder, path, flags, BasicFields, status) == 0
+        return LinuxLibc.statx(folder, path, flags, BasicFields, status) == 0
             ? new FileStatus(*(uint*)(status + UserOffset), *(ushort*)(status + ModeOffset)) { GroupId = *(uint*)(status + GroupOffset) }
             : null;
     }
 
     /// <summary>Whether the last link to an open file is gone; false if the system does not say.</summary>
-    internal static bool HasNoName(SafeHandle file)
+    internal static bool HasNoName(SafeHandle file) => CountNames((int)file.DangerousGetHandle(), "", OfDescriptor) == 0;
+
+    /// <summary>Asks the server of a network file system; false if the system does not say.</summary>
+    internal static bool HasTwoNames(string path) => CountNames(CurrentDirectory, path, AskTheServer) == 2;
+
+    /// <summary>Whether this process may do all that a mask of <c>access</c> names.</summary>
+    /// <returns>0, or the number of the error.</returns>
+    internal static int CheckAccess(string path, int mode) => Os.IsUnix && Libc.access(path, mode) != 0 ? Errno.Last : 0;
+
+    private static uint? CountNames(int folder, string path, int flags)
     {
         const int LinksOffset = 16;
         byte* status = stackalloc byte[StatusBytes];
-        return OperatingSystem.IsLinux() && statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, status) == 0 && *(uint*)(status + LinksOffset) == 0;
+        return Os.IsLinux && LinuxLibc.statx(folder, path, flags, BasicFields, status) == 0 ? *(uint*)(status + LinksOffset) : null;
     }
 
     /// <summary>Whether a path leads to an open file; true if the system does not say.</summary>
-    internal static bool IsAt(SafeHandle file, string path)
-    {
-        byte* open = stackalloc byte[StatusBytes], named = stackalloc byte[StatusBytes];
-        if (!OperatingSystem.IsLinux() || statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, open) != 0)
-            return true;
-        return statx(CurrentDirectory, path, 0, BasicFields, named) == 0 && *(ulong*)(open + InodeOffset) == *(ulong*)(named + InodeOffset);
-    }
+    internal static bool IsAt(SafeHandle file, string path) => IdentityOf(file) is not { } open || IdentityOf(path)?.Inode == open.Inode;
 
-    private static string UserName(uint id) => NameIn("/etc/passwd", id);
+    /// <summary>macOS keeps its users elsewhere than in that file.</summary>
+    private static string UserName(uint id) =>
+        Os.IsUnix && !Os.IsLinux && id == Libc.geteuid() ? Environment.UserName : NameIn("/etc/passwd", id);
 
     private static string NameIn(string table, uint id)
     {
@@ -94,10 +100,4 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
             return number; // Containers often have no such file.
         }
     }
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(int folder, string path, int flags, uint mask, byte* status);
-
-    [LibraryImport("libc")]
-    private static partial uint geteuid();
 }

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Etcd.Foundation;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>Ends a process that does nothing but collect garbage, and finds none.</summary>
 /// <remarks>With a heap that is full to the last byte, the runtime cannot report the failed allocation: making the report fails the same way,
@@ -31,7 +31,7 @@ internal sealed unsafe class HeapWatchdog
     /// <returns>Null where the system has no such timers.</returns>
     public static HeapWatchdog? TryCreate(nint exit, int exitStatus, long leastSeconds)
     {
-        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+        if (!Os.IsLinux || !Environment.Is64BitProcess)
             return null;
         nint program = NativeLibrary.GetMainProgramHandle();
         // Before glibc 2.34 the timers have a library of their own.

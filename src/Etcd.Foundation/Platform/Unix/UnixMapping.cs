@@ -1,9 +1,12 @@
+using System.Runtime.Versioning;
+using Etcd.Foundation.Files;
 using Microsoft.Win32.SafeHandles;
 
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>A memory map of a file on the machine's own disk. It may outlive the descriptor.</summary>
-internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length, string path) : IFileMapping
+[UnsupportedOSPlatform("windows")]
+internal sealed unsafe class UnixMapping(SafeFileHandle handle, long length, string path) : IFileMapping
 {
     /// <summary>Many times what a pass reads ahead, so that a slow one keeps its pages beside a quick one.</summary>
     private const long MostBorrowedBytes = 64 << 20;
@@ -12,7 +15,7 @@ internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length,
     private readonly Queue<(long Offset, long Length)> _borrowed = new();
     private long _borrowedBytes;
 
-    public byte* Pointer { get; private set; } = Posix.Map(handle, length, path);
+    public byte* Pointer { get; private set; } = Map(handle, length, path);
 
     // Initialized after the map, so that a map that fails is not counted.
     private readonly FileUse _use = new(handle);
@@ -44,9 +47,19 @@ internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length,
     {
         if (Pointer is null)
             return;
-        Posix.Unmap(Pointer, Length);
+        _ = Libc.munmap(Pointer, (nuint)Length);
         Pointer = null;
         _use.Dispose();
+    }
+
+    private static byte* Map(SafeFileHandle handle, long length, string path)
+    {
+        const int ProtectRead = 1, MapShared = 1, AdviceRandom = 1;
+        byte* pointer = Libc.mmap(null, (nuint)length, ProtectRead, MapShared, handle, 0);
+        if (pointer == (byte*)-1)
+            throw Errno.Failure("mmap", path);
+        _ = Libc.madvise(pointer, (nuint)length, AdviceRandom); // As bbolt: read-ahead only wastes page cache on a B+tree.
+        return pointer;
     }
 
     private void GiveBack((long Offset, long Length) run)

@@ -1,12 +1,10 @@
-using System.Runtime.InteropServices;
-
-namespace Etcd.Foundation.Files;
+namespace Etcd.Foundation.Platform;
 
 /// <summary>What <c>statfs</c> says about a file system on 64-bit Linux, and what that means for this process.</summary>
 /// <param name="Type">The file system's magic number.</param>
 /// <param name="FreeBlocks">With those that are reserved.</param>
 /// <param name="AvailableBlocks">Free for any user.</param>
-public readonly unsafe partial record struct FreeSpace(long Type, long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks)
+public readonly unsafe record struct FreeSpace(long Type, long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks)
 {
     /// <summary>The <see cref="Type"/> of ext2, ext3 and ext4.</summary>
     public const long Ext = 0xEF53;
@@ -20,7 +18,8 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
     {
         // struct statfs: type, block size, blocks, free, available, files, free files, id, name length, fragment size, ...
         long* status = stackalloc long[16];
-        if (statfs(directory, status) != 0 || status[2] == 0) // Without blocks, as ramfs and some FUSE drivers, there is no limit to tell.
+        // Without blocks, as ramfs and some FUSE drivers, there is no limit to tell.
+        if (!TryRead(directory, status) || status[2] == 0)
             return null;
         return new FreeSpace(status[0], status[9] > 0 ? status[9] : status[1], status[2], status[3], status[4]).BytesFor(s_isRoot.Value);
     }
@@ -37,8 +36,11 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
     internal static long? TypeOf(string directory)
     {
         long* status = stackalloc long[16];
-        return statfs(directory, status) == 0 ? status[0] : null;
+        return TryRead(directory, status) ? status[0] : null;
     }
+
+    private static bool TryRead(string directory, long* status) =>
+        Os.IsLinux && Environment.Is64BitProcess && LinuxLibc.statfs(directory, status) == 0;
 
     /// <summary>Root may use the reserved blocks of ext4, except those that the file system keeps for itself. Elsewhere the blocks that
     /// are free and not available are nobody's: btrfs counts there what only metadata can use.</summary>
@@ -62,7 +64,4 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
             return true; // A kernel without user namespaces.
         }
     }
-
-    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statfs(string path, long* status);
 }

@@ -1,0 +1,39 @@
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using Microsoft.Win32.SafeHandles;
+
+namespace Etcd.Foundation.Platform;
+
+/// <summary>The functions of Windows that .NET does not offer, or not with the options that we need.</summary>
+[SupportedOSPlatform("windows")]
+internal static unsafe partial class Kernel32
+{
+    [LibraryImport("kernel32", SetLastError = true)]
+    public static partial int LockFileEx(
+        SafeFileHandle file, uint flags, uint reserved, uint lengthLow, uint lengthHigh, NativeOverlapped* place);
+
+    [LibraryImport("kernel32")]
+    public static partial int UnlockFileEx(SafeFileHandle file, uint reserved, uint lengthLow, uint lengthHigh, NativeOverlapped* place);
+
+    [LibraryImport("kernel32", SetLastError = true)]
+    public static partial int FlushFileBuffers(SafeFileHandle file);
+
+    [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    public static partial SafeFileHandle CreateFileW(
+        string path, uint access, FileShare share, nint security, FileMode disposition, uint flags, nint template);
+
+    [LibraryImport("kernel32")]
+    public static partial nint GetStdHandle(int stream);
+
+    [LibraryImport("kernel32")]
+    public static partial int WriteFile(nint file, byte* bytes, int count, int* written, nint place);
+
+    [LibraryImport("kernel32")]
+    public static partial int TerminateProcess(nint process, int status);
+
+    public static IOException Failure(string call, string path)
+    {
+        (int error, int result) = (Marshal.GetLastPInvokeError(), Marshal.GetHRForLastWin32Error());
+        return new IOException($"{call} {path}: {Marshal.GetPInvokeErrorMessage(error)}", result);
+    }
+}

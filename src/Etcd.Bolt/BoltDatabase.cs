@@ -121,6 +121,7 @@ public sealed class BoltDatabase : IDisposable
     }
 
     /// <summary>Gives the part of the file after the last page back to the file system, as far as no open read transaction sees it.</summary>
+    /// <remarks>It does nothing on Windows, where a mapped file cannot shrink.</remarks>
     /// <param name="maxBytes">At once. While a file system discards blocks, syncs of all its files may wait.</param>
     /// <returns>True if there is more to cut.</returns>
     /// <exception cref="IOException">The disk refuses; nothing is lost.</exception>

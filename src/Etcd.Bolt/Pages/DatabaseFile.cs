@@ -68,6 +68,9 @@ internal sealed class DatabaseFile : IDisposable
     public MappedFile Map(long atLeastBytes)
     {
         FailPoint.FailDisk("mapError");
+        // Where a map ends with the file, the file grows first. It doubles while it is small, so that few commits map it again.
+        if (!_file.ResizesUnderMaps && atLeastBytes > _length)
+            Grow((ulong)(atLeastBytes / Meta.PageSizeBytes), mapBytes: (long)BitOperations.RoundUpToPowerOf2((ulong)atLeastBytes));
         try
         {
             return MapRounded(Math.Max(atLeastBytes, _options.InitialMapBytes));
@@ -109,7 +112,7 @@ internal sealed class DatabaseFile : IDisposable
     public bool Cut(ulong highWater, long maxBytes)
     {
         long spare = _length - (((long)highWater + 1) * Meta.PageSizeBytes);
-        if (spare <= (_isCutting ? 0 : Math.Min(GrowthBytes, _length / 4)))
+        if (!_file.ResizesUnderMaps || spare <= (_isCutting ? 0 : Math.Min(GrowthBytes, _length / 4)))
             return false;
         long length = _length - Math.Min(spare, maxBytes);
         _file.SetLength(length);

@@ -116,6 +116,7 @@ public sealed class MemberReplacement : IDisposable
         string stamp = _interruptedStamp ?? NewStamp(now);
         string memberAside = Path.Combine(_dataDirectory, MemberAsidePrefix + stamp);
         string walAside = Path.Combine(_old.Wal, AsidePrefix + stamp);
+        CloseBeforeMove(_databaseLock);
         if (_files.DirectoryExists(Member))
             _files.Rename(Member, memberAside);
         // From here on the draft tells a server that this directory is not a new member's.
@@ -125,6 +126,7 @@ public sealed class MemberReplacement : IDisposable
         {
             _files.SyncDirectory(_dataDirectory);
             MoveOldLog(walAside, own);
+            CloseBeforeMove(_draftLock);
             _files.DeleteFile(Path.Combine(_draft.Member, LockName));
             _draft.Complete();
             MoveNewLog(own);
@@ -149,6 +151,7 @@ public sealed class MemberReplacement : IDisposable
             }
             else if (_isDraftDisposable)
             {
+                CloseBeforeMove(_draftLock);
                 _files.DeleteDirectory(_draft.Member);
                 _draft.Dispose();
             }
@@ -211,6 +214,13 @@ public sealed class MemberReplacement : IDisposable
         using IFile segment = _files.OpenFile(Path.Combine(_old.Wal, last), FileOpenMode.ReadWrite);
         if (!segment.TryLock(FileLockKind.OpenFileDescription))
             throw Running(segment.Path);
+    }
+
+    /// <summary>Where an open file keeps its folder from moving, so does that of a process which takes the lock next.</summary>
+    private void CloseBeforeMove(IFile? locked)
+    {
+        if (!_files.MovesDirectoriesInUse)
+            locked?.Dispose();
     }
 
     private OfflineException Running(string path) => new(

@@ -2,6 +2,7 @@ using System.Globalization;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -56,6 +57,8 @@ internal static class StartReport
             ("auto-compaction-retention", member.AutoCompactionRevisions > 0 ? member.AutoCompactionRevisions.ToString(CultureInfo.InvariantCulture) : member.AutoCompactionPeriod),
             ("max-learners", options.MaxLearners),
             ("v2-deprecation", options.V2Deprecation));
+        if (!Os.IsLinux)
+            log.For("hosting").Warn("this system is supported only for development; run production servers on Linux", ("go-os", Os.Name));
     }
 
     private static IEnumerable<string> Print(IEnumerable<Uri> urls) => urls.Select(EndpointUrls.Print);

@@ -389,7 +389,10 @@ public sealed class CrashDisk : IFileSystem
             throw new DirectoryNotFoundException($"{path}: no such directory");
     }
 
-    private static string Normalize(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, "/"));
+    /// <summary>On Windows, a path loses its drive and gets slashes.</summary>
+    private static string Normalize(string path) => OperatingSystem.IsWindows()
+        ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, @"C:\"))[2..].Replace('\\', '/')
+        : Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, "/"));
 
     // The numbers are errno, as .NET reports them for a real disk on Linux.
     private static IOException NoSpace(string path) => new($"No space left on device : '{path}'", 28);

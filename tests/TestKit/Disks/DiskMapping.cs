@@ -11,6 +11,9 @@ internal sealed unsafe class DiskMapping : IFileMapping
 
     public DiskMapping(long length, Action<DiskMapping> unmap)
     {
+        // Windows reserves swap for memory that is never touched. A database then takes a smaller map.
+        if (OperatingSystem.IsWindows() && length > 512 << 20)
+            throw new IOException("mmap: cannot allocate memory");
         _unmap = unmap;
         Length = length;
         _pointer = (byte*)NativeMemory.AllocZeroed((nuint)length);

@@ -17,15 +17,15 @@ public static class OpenSslLibrary
     internal const string Crypto = "libcrypto-of-the-framework";
 
     private static readonly Lazy<nint> s_crypto3 =
-        new(static () => OperatingSystem.IsLinux() && NativeLibrary.TryLoad(Crypto3, out nint library) ? library : 0);
+        new(static () => SystemCryptography.Current.UsesOpenSsl && NativeLibrary.TryLoad(Crypto3, out nint library) ? library : 0);
 
     private static readonly Lazy<bool> s_hasCrypto = new(LoadCrypto);
 
     /// <summary>This cipher is supported wherever the library is.</summary>
-    public static bool IsPresent => !OperatingSystem.IsLinux() || AesCcm.IsSupported;
+    public static bool IsPresent => !SystemCryptography.Current.UsesOpenSsl || AesCcm.IsSupported;
 
     /// <summary>The loaded library's major and minor version, such as 3.5; null if there is none.</summary>
-    public static Version? Version => OperatingSystem.IsLinux() && IsPresent && SafeEvpPKeyHandle.OpenSslVersion is var number
+    public static Version? Version => SystemCryptography.Current.UsesOpenSsl && IsPresent && SafeEvpPKeyHandle.OpenSslVersion is var number
         ? new Version((int)(number >> 28), (int)(number >> 20) & 0xFF)
         : null;
 

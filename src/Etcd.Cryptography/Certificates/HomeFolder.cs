@@ -7,7 +7,7 @@ public static class HomeFolder
     /// <summary>Call before the framework's TLS is first used. Without a home folder <c>HOME</c> becomes <c>/</c>, as in Docker.</summary>
     public static void Ensure()
     {
-        if (!OperatingSystem.IsLinux() || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME")))
+        if (!SystemCryptography.Current.UsesOpenSsl || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME")))
             return;
         string known = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
         Environment.SetEnvironmentVariable("HOME", known.Length > 0 ? known : "/");

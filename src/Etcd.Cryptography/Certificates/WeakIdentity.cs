@@ -25,7 +25,7 @@ public static class WeakIdentity
     /// <param name="shown">The certificate and its intermediates.</param>
     public static void Allow(SslClientAuthenticationOptions options, IEnumerable<X509Certificate2> shown)
     {
-        if (!OperatingSystem.IsLinux() || !shown.Any(IsWeak))
+        if (!SystemCryptography.Current.UsesOpenSsl || !shown.Any(IsWeak))
             return;
         // The framework's only way to OpenSSL's security level 0. Suites and versions are listed, so nothing else gets weaker.
 #pragma warning disable SYSLIB0040

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Etcd.Cryptography;
 
 namespace Etcd.Tls.OpenSsl;
 
@@ -18,7 +19,7 @@ internal static unsafe partial class LibSsl
 
     /// <summary>Whether both libraries are here.</summary>
     public static bool IsPresent { get; } =
-        OperatingSystem.IsLinux() && NativeLibrary.TryLoad(Ssl, out _) && NativeLibrary.TryLoad(Crypto, out _);
+        SystemCryptography.Current.UsesOpenSsl && NativeLibrary.TryLoad(Ssl, out _) && NativeLibrary.TryLoad(Crypto, out _);
 
     [LibraryImport(Ssl)]
     public static partial nint TLS_server_method();

@@ -14,6 +14,14 @@ public sealed class ConnectionTests
         Assert.DoesNotContain(
             Repository.Sources("src").Concat(Repository.Sources("apps")), path => Has(path, setUp) && !Has(path, needed));
 
+    /// <summary>Any other key works on Linux and fails on Windows. Ed25519 is for Linux only.</summary>
+    [Fact]
+    public void Source_ThatGivesACertificateItsKey_UsesTlsKeys() =>
+        Assert.DoesNotContain(
+            Repository.Sources("src").Concat(Repository.Sources("apps")),
+            static path => Has(path, @"CopyWithPrivateKey|CreateFrom(EncryptedPem|PemFile|Pem\(\w+,)|SslStreamCertificateContext\.Create")
+                && !Has(path, "TlsKeys|class Ed25519Identity"));
+
     private static bool Has(string path, string pattern) =>
         Regex.IsMatch(File.ReadAllText(path), pattern, RegexOptions.None, TimeSpan.FromSeconds(10));
 }

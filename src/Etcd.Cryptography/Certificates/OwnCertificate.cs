@@ -11,7 +11,9 @@ public static class OwnCertificate
     /// <param name="keyPem">Its RSA, ECDSA or Ed25519 key.</param>
     /// <exception cref="CryptographicException">A text is damaged, or the two do not belong together.</exception>
     /// <exception cref="ArgumentException">The two do not belong together.</exception>
-    public static SslStreamCertificateContext FromPem(string chainPem, string keyPem)
+    public static SslStreamCertificateContext FromPem(string chainPem, string keyPem) => FromPem(chainPem, keyPem, TlsKeys.Shared);
+
+    internal static SslStreamCertificateContext FromPem(string chainPem, string keyPem, TlsKeys keys)
     {
         X509Certificate2Collection intermediates = [];
         intermediates.ImportFromPem(chainPem);
@@ -20,6 +22,7 @@ public static class OwnCertificate
             intermediates.RemoveAt(0);
         return own is not null && Ed25519Identity.IsFor(own)
             ? Ed25519Identity.FromPem(own, intermediates, keyPem)
-            : SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(chainPem, keyPem), intermediates, offline: true);
+            : SslStreamCertificateContext.Create(
+                keys.Prepare(X509Certificate2.CreateFromPem(chainPem, keyPem)), intermediates, offline: true);
     }
 }

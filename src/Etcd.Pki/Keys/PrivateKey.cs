@@ -105,8 +105,8 @@ public sealed class PrivateKey : IDisposable
     /// <exception cref="PkiException">The key is Ed25519, which the framework's certificates cannot hold.</exception>
     public X509Certificate2 Attach(X509Certificate2 certificate) => Key switch
     {
-        RSA rsa => certificate.CopyWithPrivateKey(rsa),
-        ECDsa ecdsa => certificate.CopyWithPrivateKey(ecdsa),
+        RSA rsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(rsa)),
+        ECDsa ecdsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(ecdsa)),
         _ => throw new PkiException("tls: an Ed25519 key cannot be used for this connection", "use an ECDSA or RSA key for it"),
     };
 

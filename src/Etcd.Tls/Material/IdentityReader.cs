@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -49,12 +50,27 @@ internal sealed class IdentityReader(
             warnings.Add(_inUse is not null && LastingFault(_inUse) is null ? throw fault : fault);
         warnings.AddRange(new[] { NotYetValid(leaf), MissingNames(leaf) }.OfType<TlsConfigException>());
         var identity = new Identity(leaf, [.. chain.Skip(1)], key);
+        if (SystemCryptography.Current.KeyStorage != TlsKeyStorage.Memory)
+            StoreKey(identity);
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
         if (_protection.PasswordPath.Length > 0 && !KeyProtection.IsEncrypted(keyPem))
             log?.Warn($"--{KeyProtection.Flag} is set, but this key is not encrypted", ("path", keyFile.Path));
         _inUse = leaf;
         return identity;
+    }
+
+    /// <summary>A key store can fail. That must show when the files are read, and not in each handshake.</summary>
+    private void StoreKey(Identity identity)
+    {
+        try
+        {
+            _ = identity.Context;
+        }
+        catch (CryptographicException rejected)
+        {
+            throw keyFile.Refuse($"tls: {SystemCryptography.Current.Name} cannot use the private key", rejected.Message);
+        }
     }
 
     private List<X509Certificate2> ReadChain(List<TlsConfigException> warnings)

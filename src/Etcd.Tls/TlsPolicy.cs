@@ -44,6 +44,9 @@ public sealed class TlsPolicy : IDisposable
         _suites = CipherSuiteNames.Parse(settings.CipherSuites, _versions, log);
         if (_suites.Count == 0 && _versions.Maximum == TlsVersion.Tls13)
             _versions = _versions with { Minimum = TlsVersion.Tls13 };
+        RequireSupport(settings, _versions);
+        if (!settings.Platform.HasTls13)
+            _versions = _versions with { Maximum = TlsVersion.Tls12 };
         if (settings.HasCertificate && settings.AllowedCommonNames.Count > 0 && settings.AllowedHostnames.Count > 0)
         {
             throw new TlsConfigException(
@@ -256,6 +259,24 @@ public sealed class TlsPolicy : IDisposable
             : _verifier.CheckServer(certificate.GetRawCertData(), () => SslStreamHandshake.Presented(chain), host).Refusal;
     }
 
+    private static void RequireSupport(TlsSettings settings, TlsVersions versions)
+    {
+        SystemCryptography system = settings.Platform;
+        if (settings.CipherSuites.Count > 0 && !system.ChoosesCipherSuites)
+        {
+            throw new TlsConfigException(
+                $"--cipher-suites is not supported on {system.Name}, which chooses the cipher suites for all programs",
+                "remove --cipher-suites and restrict the suites in the system's settings, or run the server on Linux");
+        }
+        if (!versions.Allows12 && !system.HasTls13)
+        {
+            string flag = settings.CipherSuites.Count > 0 ? "--cipher-suites" : "--tls-min-version";
+            throw new TlsConfigException(
+                $"{flag} allows only TLS 1.3, which a server cannot offer on {system.Name}",
+                $"remove {flag} to use TLS 1.2, or run the server on Linux");
+        }
+    }
+
     private static (WatchedFiles<Identity>? Own, WatchedFiles<Identity>? Dial) ReadIdentities(TlsSettings settings, Logger log, TimeProvider clock)
     {
         NamedFile cert = new(settings.CertFile, settings.Flag("cert-file")), key = new(settings.KeyFile, settings.Flag("key-file"));
@@ -289,7 +310,7 @@ public sealed class TlsPolicy : IDisposable
     private IHandshake NewHandshake(TlsEngine engine, Logger log)
     {
         CertificateVerifier? verifier = Settings.DemandsClientCertificate ? _verifier : null;
-        if (engine == TlsEngine.SslStream || !LibSsl.IsPresent)
+        if (engine == TlsEngine.SslStream || !Settings.Platform.UsesOpenSsl || !LibSsl.IsPresent)
             return new SslStreamHandshake(_identity!, verifier, _suites, Settings.CipherSuites.Count > 0, _versions);
         var contexts = new ServerContexts(_identity!, _authorities, verifier, _suites, _versions, Settings.Flag("cert-file"), log, _clock);
         _ = contexts.Current; // OpenSSL's refusals come at the start, not with the first caller.

@@ -1,3 +1,4 @@
+using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
 
 namespace Etcd.Tls;
@@ -79,6 +80,9 @@ public sealed record TlsSettings
 
     /// <summary>True when callers must show a certificate.</summary>
     public bool DemandsClientCertificate => ClientCertAuth || TrustedCaFile.Length > 0;
+
+    /// <summary>The system that has to honour these settings.</summary>
+    internal SystemCryptography Platform { get; init; } = SystemCryptography.Current;
 
     internal string CrlFlag => Side == TlsSide.Peer ? "--peer-crl-file" : "--client-crl-file";
 

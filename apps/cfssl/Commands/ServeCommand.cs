@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Cfssl.Server;
 using Cfssl.Signing;
 using Cfssl.Store;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Bundles;
 using Etcd.Pki.Errors;
@@ -147,6 +148,9 @@ internal sealed class ServeCommand : ICfsslCommand
     private static SslProtocols ParseMinimum(string version) => version switch
     {
         "" or "1.2" => SslProtocols.Tls12 | SslProtocols.Tls13,
+        "1.3" when !SystemCryptography.Current.HasTls13 => throw new PkiException(
+            $"-min-tls-version allows only TLS 1.3, which a server cannot offer on {SystemCryptography.Current.Name}",
+            "remove -min-tls-version to use TLS 1.2, or run the server on Linux"),
         "1.3" => SslProtocols.Tls13,
         "1.1" => SslProtocols.Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13,
         "1.0" => SslProtocols.Tls | SslProtocols.Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13,

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Tls.Listening;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
@@ -48,8 +49,12 @@ internal sealed class SslStreamHandshake(
             // A resumed session would skip the look at the certificate.
             AllowTlsResume = verifier is null,
         };
-        if (hasChosenSuites && !OperatingSystem.IsWindows())
-            options.CipherSuitesPolicy = new CipherSuitesPolicy([.. suites.Select(static suite => suite.Suite), .. s_tls13]);
+        // TlsPolicy has rejected chosen suites on a system that cannot apply them.
+        if (hasChosenSuites && SystemCryptography.Current.ChoosesCipherSuites)
+        {
+            TlsCipherSuite[] ofTls13 = SystemCryptography.Current.HasTls13 ? s_tls13 : [];
+            options.CipherSuitesPolicy = new CipherSuitesPolicy([.. suites.Select(static suite => suite.Suite), .. ofTls13]);
+        }
         if (verifier is not null)
         {
             options.ClientCertificateRequired = true;

@@ -1,0 +1,66 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Etcd.Cryptography;
+using Etcd.Foundation.Logging;
+using Etcd.TestKit;
+using Etcd.Tls.Tests.Support;
+
+namespace Etcd.Tls.Tests;
+
+/// <summary>The decisions for Windows and macOS, with this machine's TLS library in the place of theirs.</summary>
+public sealed class OtherSystemTests : IDisposable
+{
+    private const string Suite = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
+
+    private static readonly Dictionary<string, SystemCryptography> s_systems = new()
+    {
+        ["Windows 10"] = SystemCryptography.Windows(19045),
+        ["Windows 11"] = SystemCryptography.Windows(22000),
+        ["macOS"] = SystemCryptography.MacOS,
+    };
+
+    private readonly TestPki _pki = new();
+
+    [Theory]
+    [InlineData("Windows 11", "", Suite, "--cipher-suites")]
+    [InlineData("Windows 10", "TLS1.3", null, "--tls-min-version")]
+    [InlineData("macOS", "TLS1.3", null, "--tls-min-version")]
+    [InlineData("macOS", "", "TLS_AES_128_GCM_SHA256", "--cipher-suites")]
+    public void Load_UnsupportedSetting_IsRejectedByName(string system, string minimum, string? suite, string flag)
+    {
+        TlsSettings settings = On(system) with { MinVersion = minimum, CipherSuites = suite is null ? [] : [suite] };
+
+        TlsConfigException rejected = Assert.Throws<TlsConfigException>(() => TlsPolicy.Load(settings, Logger.None, TimeProvider.System));
+
+        Assert.Matches($"^{flag} .* on {settings.Platform.Name}", rejected.Message);
+        Assert.StartsWith($"remove {flag}", rejected.Cure, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Windows 11", "TLS1.3", null, SslProtocols.Tls13)]
+    [InlineData("Windows 10", "", null, SslProtocols.Tls12)]
+    [InlineData("macOS", "", Suite, SslProtocols.Tls12)]
+    public async Task Handshake_SupportedSetting_UsesTheBestVersion(string system, string minimum, string? suite, SslProtocols expected)
+    {
+        Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "only OpenSSL can stand in for every system");
+        await using TlsServer host =
+            await TlsServer.StartAsync(On(system) with { MinVersion = minimum, CipherSuites = suite is null ? [] : [suite] });
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync(IPAddress.Loopback, host.Port);
+
+        await using SslStream tls =
+            await host.Policy.DialAsync(tcp.GetStream(), "localhost", [SslApplicationProtocol.Http2], CancellationToken.None);
+
+        Assert.Equal((expected, SslApplicationProtocol.Http2), (tls.SslProtocol, tls.NegotiatedApplicationProtocol));
+    }
+
+    public void Dispose() => _pki.Dispose();
+
+    private TlsSettings On(string system)
+    {
+        TestPair pair = _pki.Issue();
+        return new TlsSettings { Platform = s_systems[system], CertFile = pair.Cert, KeyFile = pair.Key, TrustedCaFile = _pki.CaFile };
+    }
+}

@@ -2,10 +2,12 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
+using Etcd.Tls.Tests.Verification;
 
 namespace Etcd.Tls.Tests;
 
@@ -54,6 +56,24 @@ public sealed class OtherSystemTests : IDisposable
             await host.Policy.DialAsync(tcp.GetStream(), "localhost", [SslApplicationProtocol.Http2], CancellationToken.None);
 
         Assert.Equal((expected, SslApplicationProtocol.Http2), (tls.SslProtocol, tls.NegotiatedApplicationProtocol));
+    }
+
+    [Fact]
+    public async Task Handshake_CertificateNamesItsIssuersUrl_FetchesNothing()
+    {
+        using var issuer = new TcpListener(IPAddress.Loopback, 0);
+        issuer.Start();
+        using var maker = new CertificateMaker();
+        X509Certificate2 root = maker.Root("root with a URL");
+        var url = new X509AuthorityInformationAccessExtension(ocspUris: null, [$"http://{issuer.LocalEndpoint}/ca.crt"]);
+        string leaf = maker.Make(new Traits { MoreExtensions = [url] }, root).ExportCertificatePem();
+        var pair = new TestPair(_pki.Write("leaf.pem", leaf), _pki.Write("leaf-key.pem", maker.LeafKeyPem), "");
+        await using TlsServer host =
+            await TlsServer.StartAsync(On("Windows 11") with { TrustedCaFile = _pki.Write("root.pem", root.ExportCertificatePem()) });
+        using HttpClient client = host.NewClient(_pki, pair);
+
+        Assert.Contains("CN=leaf", await client.GetStringAsync("/"), StringComparison.Ordinal);
+        Assert.False(issuer.Pending());
     }
 
     public void Dispose() => _pki.Dispose();

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Tls.Listening;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
@@ -58,6 +59,7 @@ internal sealed class SslStreamHandshake(
         if (verifier is not null)
         {
             options.ClientCertificateRequired = true;
+            options.CertificateChainPolicy = ServerCertificateCheck.NoLookups;
             options.RemoteCertificateValidationCallback = (_, certificate, chain, _) => judge(certificate, chain);
         }
         return options;

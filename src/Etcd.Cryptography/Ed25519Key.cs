@@ -12,9 +12,6 @@ public sealed unsafe partial class Ed25519Key : IDisposable
 
     public const int SignatureBytes = 64;
 
-    /// <summary>Why <see cref="IsSupported"/> is false.</summary>
-    public const string Unsupported = "Ed25519 needs Linux with OpenSSL 1.1.1 or later, and a FIPS mode may forbid it";
-
     private const string Crypto = OpenSslLibrary.Crypto;
     private const int TypeNumber = 1087; // EVP_PKEY_ED25519
 
@@ -29,6 +26,9 @@ public sealed unsafe partial class Ed25519Key : IDisposable
     }
 
     public static bool IsSupported => s_isSupported.Value;
+
+    /// <summary>Why <see cref="IsSupported"/> is false.</summary>
+    public static string Unsupported => SystemCryptography.Current.Ed25519Problem;
 
     /// <summary>Whether it can sign.</summary>
     public bool IsPrivate { get; }
@@ -115,7 +115,7 @@ public sealed unsafe partial class Ed25519Key : IDisposable
     private static void RequireSupport()
     {
         if (!IsSupported)
-            throw new CryptographicException(Unsupported);
+            throw new CryptographicException(SystemCryptography.Current.Ed25519KeyProblem);
     }
 
     private static KeyHandle Checked(KeyHandle handle)

@@ -76,6 +76,17 @@ public sealed class OtherSystemTests : IDisposable
         Assert.False(issuer.Pending());
     }
 
+    [Theory]
+    [InlineData("Windows 11")]
+    [InlineData("macOS")]
+    public void Ed25519_Advice_NamesTheSystemAndNotOpenSsl(string name)
+    {
+        SystemCryptography system = s_systems[name];
+
+        Assert.Matches($"{system.Name}.*ECDSA", system.Ed25519KeyProblem);
+        Assert.DoesNotContain("OpenSSL", system.Ed25519KeyProblem + system.Ed25519Fix, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _pki.Dispose();
 
     private TlsSettings On(string system)

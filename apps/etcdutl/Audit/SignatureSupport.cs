@@ -11,7 +11,8 @@ internal static class SignatureSupport
     {
         if (!OpenSslLibrary.IsPresent)
             throw new AuditException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
+        string machine = SystemCryptography.Current.UsesOpenSsl ? "another machine" : "Linux";
         if (!Ed25519Key.IsSupported)
-            throw new AuditException($"cannot verify checkpoints: {Ed25519Key.Unsupported}", "run this command on another machine");
+            throw new AuditException($"cannot verify checkpoints: {Ed25519Key.Unsupported}", $"run this command on {machine}");
     }
 }

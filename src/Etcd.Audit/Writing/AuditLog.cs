@@ -240,7 +240,7 @@ public sealed class AuditLog : IDisposable
         throw new AuditException(
             $"the audit log cannot sign its checkpoints: {Ed25519Key.Unsupported}",
             !OpenSslLibrary.IsPresent ? OpenSslLibrary.Cure
-                : "use an OpenSSL that allows Ed25519, or run without the audit log: set ETCD_AUDIT_LOG_PATH=\"\", "
+                : $"{SystemCryptography.Current.Ed25519Fix}, or run without the audit log: set ETCD_AUDIT_LOG_PATH=\"\", "
                     + "or in a config file audit-log-path: ''");
     }
 

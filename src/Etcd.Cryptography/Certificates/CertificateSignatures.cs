@@ -37,7 +37,7 @@ internal static class CertificateSignatures
                 _ => Unsupported,
             };
         }
-        catch (CryptographicException)
+        catch (Exception unknown) when (unknown is CryptographicException or PlatformNotSupportedException)
         {
             return Unsupported;
         }
@@ -102,6 +102,8 @@ internal static class CertificateSignatures
 
     private static string? CheckEd25519(CertificateFields certificate, CertificateFields authority)
     {
+        if (!SystemCryptography.Current.UsesOpenSsl)
+            return $"{Unsupported}: {SystemCryptography.Current.Ed25519KeyProblem}";
         byte[] bytes = PublicKey.CreateFromSubjectPublicKeyInfo(authority.PublicKey.Span, out _).EncodedKeyValue.RawData;
         using var key = Ed25519Key.FromPublic(bytes);
         return key.Verify(certificate.SignedPart.Span, certificate.Signature) ? null : "x509: Ed25519 verification failure";

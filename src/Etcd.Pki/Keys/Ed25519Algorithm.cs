@@ -22,16 +22,20 @@ internal sealed class Ed25519Algorithm : AsymmetricAlgorithm
         }
         catch (CryptographicException)
         {
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithCure(Ed25519Key.Unsupported);
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable)
+                .WithCure(SystemCryptography.Current.Ed25519KeyProblem);
         }
     }
 
     public ReadOnlySpan<byte> Seed => _seed;
 
+    /// <exception cref="PkiException">This system has no Ed25519. False would report a good signature as forged.</exception>
     public static bool Verify(PublicKey publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
     {
         if (publicKey.Oid.Value != Ed25519Encoding.Oid)
             return false;
+        if (!SystemCryptography.Current.UsesOpenSsl)
+            throw new PkiException("cannot verify an Ed25519 signature", SystemCryptography.Current.Ed25519KeyProblem);
         try
         {
             using var key = Ed25519Key.FromPublic(publicKey.EncodedKeyValue.RawData);

@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
@@ -31,9 +32,12 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
             if (value.Length > 0 && !cluster.Files.ContainsKey(flag) && !own.ContainsKey(flag))
                 Offer(flag, value, "the cluster's");
         }
+        bool canAudit = SystemCryptography.Current.UsesOpenSsl;
+        if (!canAudit)
+            run.Note($"warning: this member cannot keep an audit log: {Ed25519Key.Unsupported}");
         foreach ((string flag, string value) in Defaults().ExceptBy(file.Values.Keys.Concat(cluster.Flags.Keys), static one => one.Flag))
         {
-            if (!flag.StartsWith("audit-", StringComparison.Ordinal) || !file.HasEmpty("audit-log-path"))
+            if (!flag.StartsWith("audit-", StringComparison.Ordinal) || (canAudit && !file.HasEmpty("audit-log-path")))
                 file.Set(flag, value);
         }
         foreach (string flag in SharedSettings.ManualFlags.Where(flag => !file.Values.ContainsKey(flag)))

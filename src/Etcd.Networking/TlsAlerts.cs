@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace Etcd.Networking;
@@ -37,12 +38,14 @@ public static class TlsAlerts
     public static string FromRemote(int alert) => $"remote error: tls: {s_words.GetValueOrDefault(alert, $"alert({alert})")}";
 
     /// <summary>The alert behind a failure of a TLS connection, as <see cref="FromRemote"/> has it.</summary>
-    /// <returns>Null if there was none, or not from OpenSSL.</returns>
+    /// <returns>Null if there was none.</returns>
     public static string? In(Exception problem)
     {
         const int ReasonMask = 0x7FFFFF, FirstAlert = 1000, LastAlert = FirstAlert + 255, CodeDigits = 8;
         for (Exception? cause = problem; cause is not null; cause = cause.InnerException)
         {
+            if (AlertOfStatus(cause is Win32Exception windows ? windows.NativeErrorCode : cause.HResult) is { } alert)
+                return FromRemote(alert);
             // error:0A00045C:SSL routines::tlsv13 alert certificate required
             int at = cause.Message.IndexOf("error:0A", StringComparison.Ordinal) + "error:".Length;
             if (at < "error:".Length || !uint.TryParse(cause.Message.AsSpan(at, Math.Min(CodeDigits, cause.Message.Length - at)), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out uint code))
@@ -53,4 +56,18 @@ public static class TlsAlerts
         }
         return null;
     }
+
+    /// <summary>Schannel and Secure Transport report an alert as a status code. Schannel uses one code for several alerts.</summary>
+    private static int? AlertOfStatus(int status) => status switch
+    {
+        unchecked((int)0x80090326) or -9824 => 40, // SEC_E_ILLEGAL_MESSAGE, errSSLPeerHandshakeFail
+        unchecked((int)0x80090327) or -9825 => 42, // SEC_E_CERT_UNKNOWN, errSSLPeerBadCert
+        -9826 => 43, // errSSLPeerUnsupportedCert
+        unchecked((int)0x80092010) or -9827 => 44, // CRYPT_E_REVOKED, errSSLPeerCertRevoked
+        unchecked((int)0x80090328) or -9828 => 45, // SEC_E_CERT_EXPIRED, errSSLPeerCertExpired
+        -9829 => 46, // errSSLPeerCertUnknown
+        unchecked((int)0x80090325) or -9831 => 48, // SEC_E_UNTRUSTED_ROOT, errSSLPeerUnknownCA
+        -9836 => 70, // errSSLPeerProtocolVersion
+        _ => null,
+    };
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -5,6 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
+using Etcd.Networking;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 using Etcd.Tls.Tests.Verification;
@@ -85,6 +87,17 @@ public sealed class OtherSystemTests : IDisposable
 
         Assert.Matches($"{system.Name}.*ECDSA", system.Ed25519KeyProblem);
         Assert.DoesNotContain("OpenSSL", system.Ed25519KeyProblem + system.Ed25519Fix, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Alert_AsAStatusCode_GetsGosText()
+    {
+        var ofWindows = new IOException("decryption failed", new Win32Exception(unchecked((int)0x80090325)));
+        var ofMacOS = new AuthenticationException("authentication failed", new IOException("bad protocol version", hresult: -9836));
+
+        Assert.Equal("remote error: tls: unknown certificate authority", TlsAlerts.In(ofWindows));
+        Assert.Equal("remote error: tls: protocol version not supported", TlsAlerts.In(ofMacOS));
+        Assert.Null(TlsAlerts.In(new IOException("read failed", new SocketException((int)SocketError.ConnectionReset))));
     }
 
     public void Dispose() => _pki.Dispose();

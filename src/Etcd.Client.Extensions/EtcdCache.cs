@@ -24,7 +24,7 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
 
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
-        await FindAsync(key, token) is { } found ? found.Value.Span[HeaderBytes..].ToArray() : null;
+        await FindAsync(key, token).ConfigureAwait(false) is { } found ? found.Value.Span[HeaderBytes..].ToArray() : null;
 
     /// <inheritdoc/>
     public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
@@ -44,14 +44,19 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
         value.CopyTo(entry, HeaderBytes);
         var put = new PutRequest { Key = name, Value = UnsafeByteOperations.UnsafeWrap(entry), PrevKv = true };
         if (lifetime <= s_longestLease)
-            put.Lease = (await TimeLimit.RunAsync(client, limit => client.Lease.GrantAsync(lifetime.Value, limit), token)).ID;
+        {
+            LeaseGrantResponse granted =
+                await TimeLimit.RunAsync(client, limit => client.Lease.GrantAsync(lifetime.Value, limit), token).ConfigureAwait(false);
+            put.Lease = granted.ID;
+        }
         try
         {
-            await RevokeAsync(LeaseOf((await TimeLimit.RunAsync(client, limit => client.Kv.PutAsync(put, limit), token)).PrevKv));
+            PutResponse written = await TimeLimit.RunAsync(client, limit => client.Kv.PutAsync(put, limit), token).ConfigureAwait(false);
+            await RevokeAsync(LeaseOf(written.PrevKv)).ConfigureAwait(false);
         }
         catch (EtcdClientException problem) when (!problem.MayHaveBeenCarriedOut && problem.Code != StatusCode.DeadlineExceeded)
         {
-            await RevokeAsync(put.Lease);
+            await RevokeAsync(put.Lease).ConfigureAwait(false);
             throw;
         }
     }
@@ -63,8 +68,9 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
     public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         var delete = new DeleteRangeRequest { Key = KeyOf(key), PrevKv = true };
-        DeleteRangeResponse deleted = await TimeLimit.RunAsync(client, limit => client.Kv.DeleteAsync(delete, limit), token);
-        await RevokeAsync(LeaseOf(deleted.PrevKvs.FirstOrDefault()));
+        DeleteRangeResponse deleted =
+            await TimeLimit.RunAsync(client, limit => client.Kv.DeleteAsync(delete, limit), token).ConfigureAwait(false);
+        await RevokeAsync(LeaseOf(deleted.PrevKvs.FirstOrDefault())).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -98,7 +104,8 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
         try
         {
             if (lease != 0)
-                await TimeLimit.RunAsync(client, limit => client.Lease.RevokeAsync(lease, limit), CancellationToken.None);
+                await TimeLimit.RunAsync(client, limit => client.Lease.RevokeAsync(lease, limit), CancellationToken.None)
+                    .ConfigureAwait(false);
         }
         catch (EtcdClientException)
         {
@@ -116,7 +123,7 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
     {
         for (long endedLease = 0; ;)
         {
-            RangeResponse response = await client.Kv.RangeAsync(KeyRange.One(key), token);
+            RangeResponse response = await client.Kv.RangeAsync(KeyRange.One(key), token).ConfigureAwait(false);
             if (response.Kvs is not [var found] || !IsEntry(found))
                 return null;
             long end = BinaryPrimitives.ReadInt64BigEndian(found.Value.Span[1..]);
@@ -128,7 +135,7 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
                 return null;
             try
             {
-                await client.Lease.KeepAliveOnceAsync(found.Lease, token);
+                await client.Lease.KeepAliveOnceAsync(found.Lease, token).ConfigureAwait(false);
                 return found;
             }
             catch (EtcdClientException problem) when (problem.Is(EtcdError.LeaseNotFound))

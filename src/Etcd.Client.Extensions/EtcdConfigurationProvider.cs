@@ -33,7 +33,7 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
             {
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
                 limit.CancelAfter(isOptional ? s_patienceIfOptional : s_patience);
-                return await ReadAsync(limit.Token);
+                return await ReadAsync(limit.Token).ConfigureAwait(false);
             });
         }
         catch (Exception problem) when (isOptional && problem is EtcdClientException or OperationCanceledException)
@@ -65,11 +65,12 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
             {
                 if (revision == 0)
                 {
-                    revision = await ReadAsync(_stopping.Token);
+                    revision = await ReadAsync(_stopping.Token).ConfigureAwait(false);
                     Announce();
                 }
                 var options = new WatchOptions { StartRevision = revision + 1 };
-                await foreach (WatchResponse response in client.Watch.WatchAsync(KeyRange.Prefix(prefix), options, _stopping.Token))
+                await foreach (WatchResponse response in
+                    client.Watch.WatchAsync(KeyRange.Prefix(prefix), options, _stopping.Token).ConfigureAwait(false))
                 {
                     hasFailed = false;
                     Apply(response);
@@ -88,13 +89,13 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
             {
                 return;
             }
-            await Task.Delay(s_pause, _stopping.Token);
+            await Task.Delay(s_pause, _stopping.Token).ConfigureAwait(false);
         }
     }
 
     private async Task<long> ReadAsync(CancellationToken cancellationToken)
     {
-        RangeResponse found = await client.Kv.RangeAsync(KeyRange.Prefix(prefix), cancellationToken);
+        RangeResponse found = await client.Kv.RangeAsync(KeyRange.Prefix(prefix), cancellationToken).ConfigureAwait(false);
         _values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (KeyValue pair in found.Kvs)
             _values[pair.Key.ToStringUtf8()] = pair.Value.ToStringUtf8();

@@ -20,7 +20,9 @@ public sealed class EtcdHealthCheck(EtcdClient client, TimeSpan? timeout = null)
         try
         {
             // With a time limit of the call, not of a token, the exception says what the call waited for.
-            await client.Invoker.SendAsync(KvMethods.Range, s_read, Calls.Repeatable with { Timeout = timeout ?? s_patience }, cancellationToken);
+            await client.Invoker.SendAsync(
+                KvMethods.Range, s_read, Calls.Repeatable with { Timeout = timeout ?? s_patience },
+                cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
         }
         catch (EtcdClientException problem) when (problem.Is(EtcdError.PermissionDenied))

@@ -24,12 +24,14 @@ internal sealed class EtcdDistributedLock(EtcdClient client, string name, string
         Blocking.Wait(() => AcquireAsync(timeout, cancellationToken).AsTask());
 
     public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken)
+        await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
             ?? throw new TimeoutException($"The lock {name} was not free within {timeout}.");
 
     public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
         TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        await client.TryLockAsync(key, timeout, options: null, cancellationToken) is { } held ? new Handle(held) : null;
+        await client.TryLockAsync(key, timeout, options: null, cancellationToken).ConfigureAwait(false) is { } held
+            ? new Handle(held)
+            : null;
 
     private sealed class Handle(IEtcdLock held) : IDistributedSynchronizationHandle
     {

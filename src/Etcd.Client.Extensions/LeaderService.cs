@@ -15,13 +15,15 @@ internal sealed class LeaderService<TWork>(IServiceProvider services, string nam
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // The host of .NET 8 calls this on the thread that starts it, which may be a UI thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         TimeSpan pause = TimeSpan.FromSeconds(5);
         LeaderOptions logged = options with { OnRetry = options.OnRetry + (problem => LeaderLog.Retrying(_log, name, problem.Message)) };
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await _client.RunAsLeaderAsync(name, LeadAsync, logged, stoppingToken);
+                await _client.RunAsLeaderAsync(name, LeadAsync, logged, stoppingToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
@@ -40,10 +42,11 @@ internal sealed class LeaderService<TWork>(IServiceProvider services, string nam
         LeaderLog.Elected(_log, name, leadership.FencingToken);
         try
         {
-            await using (AsyncServiceScope scope = services.CreateAsyncScope())
-                await scope.ServiceProvider.GetRequiredService<TWork>().RunAsync(leadership, cancellationToken);
+            AsyncServiceScope scope = services.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+                await scope.ServiceProvider.GetRequiredService<TWork>().RunAsync(leadership, cancellationToken).ConfigureAwait(false);
             // If it resigned, the next instance would do the finished work again.
-            await Task.Delay(Timeout.Infinite, cancellationToken);
+            await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
         }
         finally
         {

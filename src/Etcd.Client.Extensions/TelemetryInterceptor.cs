@@ -46,7 +46,7 @@ internal sealed class TelemetryInterceptor(IReadOnlyList<string> endpoints) : In
         StatusCode status = StatusCode.OK;
         try
         {
-            return await response;
+            return await response.ConfigureAwait(false);
         }
         catch (RpcException problem)
         {

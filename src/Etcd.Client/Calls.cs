@@ -27,7 +27,7 @@ internal static class Calls
     {
         try
         {
-            return await invoker.UnaryAsync(method, request, options, cancellationToken);
+            return await invoker.UnaryAsync(method, request, options, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException problem)
         {
@@ -46,19 +46,20 @@ internal static class Calls
         where TRequest : IMessage
         where TResponse : class, IMessage<TResponse>
     {
-        await TranslateAsync(connection.EnsureTokenAsync(cancellationToken));
-        await using IStreamCall<TRequest, TResponse> call = await OpenAsync(
-            invoker, method, options with { OpeningTimeout = connection.RequestTimeout }, cancellationToken);
+        await TranslateAsync(connection.EnsureTokenAsync(cancellationToken)).ConfigureAwait(false);
+        IStreamCall<TRequest, TResponse> call = await OpenAsync(
+            invoker, method, options with { OpeningTimeout = connection.RequestTimeout }, cancellationToken).ConfigureAwait(false);
+        await using var closing = call.ConfigureAwait(false);
         try
         {
-            await call.WriteAsync(request, cancellationToken);
-            await call.CompleteWritesAsync();
+            await call.WriteAsync(request, cancellationToken).ConfigureAwait(false);
+            await call.CompleteWritesAsync().ConfigureAwait(false);
         }
         catch (RpcException)
         {
             // The server has already ended the call. The next read returns its reason.
         }
-        while (await ReadAsync(call, cancellationToken) is { } response)
+        while (await ReadAsync(call, cancellationToken).ConfigureAwait(false) is { } response)
             yield return response;
     }
 
@@ -69,7 +70,7 @@ internal static class Calls
     {
         try
         {
-            return await invoker.OpenStreamAsync(method, options, cancellationToken);
+            return await invoker.OpenStreamAsync(method, options, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException problem)
         {
@@ -87,7 +88,7 @@ internal static class Calls
     {
         try
         {
-            return await call.ReadAsync(cancellationToken);
+            return await call.ReadAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException problem)
         {
@@ -99,7 +100,7 @@ internal static class Calls
     {
         try
         {
-            await call;
+            await call.ConfigureAwait(false);
         }
         catch (RpcException problem)
         {

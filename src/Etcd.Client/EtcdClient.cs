@@ -84,12 +84,12 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
 
     /// <inheritdoc/>
     public async Task<IEtcdLock> LockAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
-        await new LockQueue(this, name, options ?? new()).AcquireAsync(cancellationToken);
+        await new LockQueue(this, name, options ?? new()).AcquireAsync(cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<IEtcdLock?> TryLockAsync(
         string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default) =>
-        await new LockQueue(this, name, options ?? new()).TryAcquireAsync(timeout, cancellationToken);
+        await new LockQueue(this, name, options ?? new()).TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task RunAsLeaderAsync(
@@ -108,7 +108,7 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
     /// <summary>Replaces the members by those the cluster lists.</summary>
     public async Task SyncEndpointsAsync(CancellationToken cancellationToken = default)
     {
-        MemberListResponse members = await Cluster.ListAsync(isSerializable: false, cancellationToken);
+        MemberListResponse members = await Cluster.ListAsync(isSerializable: false, cancellationToken).ConfigureAwait(false);
         // A learner serves next to nothing, and a member that has not started has no client URL.
         string[] endpoints = [.. members.Members.Where(member => !member.IsLearner).SelectMany(member => member.ClientURLs)];
         if (endpoints.Length > 0)

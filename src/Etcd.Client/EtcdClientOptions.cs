@@ -104,8 +104,8 @@ public sealed record EtcdClientOptions
     /// configuration, limits. Its <c>HttpHandler</c> knows how to connect; wrap it rather than replace it.</summary>
     public Action<global::Grpc.Net.Client.GrpcChannelOptions>? ConfigureChannel { get; init; }
 
-    /// <summary>Called after each failed attempt of a unary call, whether or not another attempt follows. It runs on the caller's thread and must be
-    /// quick.</summary>
+    /// <summary>Called after each failed attempt of a unary call, whether or not another attempt follows. It runs on any
+    /// thread and must be quick.</summary>
     public Action<FailedAttempt>? OnFailedAttempt { get; init; }
 }
 

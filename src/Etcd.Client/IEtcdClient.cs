@@ -35,7 +35,8 @@ public interface IEtcdClient
     /// <remarks>If the leadership is lost, it cancels the work, waits for it to end, and campaigns again. An exception of the work is
     /// rethrown after resigning, except for an <see cref="OperationCanceledException"/> or <see cref="EtcdClientException"/> after a
     /// loss. It waits through outages of the cluster.</remarks>
-    /// <param name="work">Its token is cancelled by a loss and by <paramref name="cancellationToken"/>.</param>
+    /// <param name="work">Runs on the caller's synchronization context. Its token is cancelled by a loss and by
+    /// <paramref name="cancellationToken"/>.</param>
     /// <exception cref="EtcdClientException">The campaign cannot succeed before a setting changes, such as a password.</exception>
     Task RunAsLeaderAsync(
         string name, Func<IEtcdOwnership, CancellationToken, Task> work, LeaderOptions? options = null,

@@ -23,7 +23,7 @@ internal static class TimeLimit
         limit.CancelAfter(CallLimit.ForTimer(Of(client)));
         try
         {
-            return await work(limit.Token);
+            return await work(limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException problem)
         {

@@ -30,7 +30,8 @@ public sealed class Election(EtcdClient client, string name)
     /// <exception cref="SessionExpiredException">The session's lease ended while waiting.</exception>
     public async Task CampaignAsync(Session session, ByteString value, CancellationToken cancellationToken = default)
     {
-        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, value, isQueued: !Key.IsEmpty, ended), cancellationToken)
+        QueueKey place = await session.WhileAliveAsync(
+            ended => QueueKey.EnterAsync(session, _prefix, value, isQueued: !Key.IsEmpty, ended), cancellationToken).ConfigureAwait(false)
             ?? throw new SessionExpiredException();
         _session = session;
         Key = place.Key;
@@ -39,8 +40,9 @@ public sealed class Election(EtcdClient client, string name)
         {
             // The key may exist from an earlier call, with another value.
             if (place.OldValue is not null && place.OldValue != value)
-                await ProclaimAsync(value, cancellationToken);
-            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
+                await ProclaimAsync(value, cancellationToken).ConfigureAwait(false);
+            Header = await session.WhileAliveAsync(
+                ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken).ConfigureAwait(false)
                 ?? throw new SessionExpiredException();
             session.Keys.Add(Key, Header.Revision);
         }
@@ -48,7 +50,7 @@ public sealed class Election(EtcdClient client, string name)
         {
             Key = ByteString.Empty;
             _session = null;
-            await place.LeaveAsync(session);
+            await place.LeaveAsync(session).ConfigureAwait(false);
             throw;
         }
     }
@@ -67,7 +69,7 @@ public sealed class Election(EtcdClient client, string name)
         TxnResponse? response = await session.WhileAliveAsync(ended => client.Kv.Txn()
             .If(IsLeader())
             .Then(Operation.Put(Key, value, session.LeaseId))
-            .CommitAsync(ended), cancellationToken);
+            .CommitAsync(ended), cancellationToken).ConfigureAwait(false);
         if (response is not { Succeeded: true })
         {
             Key = ByteString.Empty;
@@ -86,7 +88,7 @@ public sealed class Election(EtcdClient client, string name)
         if (_session is not { } session)
             return;
         TxnResponse? response = await session.WhileAliveAsync(
-            ended => QueueKey.DeleteAsync(session, Key, Revision).WaitAsync(ended), cancellationToken);
+            ended => QueueKey.DeleteAsync(session, Key, Revision).WaitAsync(ended), cancellationToken).ConfigureAwait(false);
         Header = response?.Header ?? Header;
         Key = ByteString.Empty;
         _session = null;
@@ -96,7 +98,7 @@ public sealed class Election(EtcdClient client, string name)
     /// <exception cref="EtcdClientException"><see cref="EtcdError.ElectionNoLeader"/></exception>
     public async Task<RangeResponse> LeaderAsync(CancellationToken cancellationToken = default)
     {
-        RangeResponse response = await FirstAsync(cancellationToken);
+        RangeResponse response = await FirstAsync(cancellationToken).ConfigureAwait(false);
         return response.Kvs.Count > 0 ? response : throw new EtcdClientException(EtcdError.ElectionNoLeader);
     }
 
@@ -105,12 +107,12 @@ public sealed class Election(EtcdClient client, string name)
     {
         while (true)
         {
-            RangeResponse leader = await FirstAsync(cancellationToken);
+            RangeResponse leader = await FirstAsync(cancellationToken).ConfigureAwait(false);
             KeyValue pair;
             long known = leader.Header.Revision; // The revision of the leader's key may have been compacted.
             if (leader.Kvs.Count == 0)
             {
-                (ResponseHeader header, pair) = await FirstPutAsync(leader.Header.Revision, cancellationToken);
+                (ResponseHeader header, pair) = await FirstPutAsync(leader.Header.Revision, cancellationToken).ConfigureAwait(false);
                 leader = new RangeResponse { Header = header, Kvs = { pair } };
                 known = pair.ModRevision;
             }
@@ -118,11 +120,12 @@ public sealed class Election(EtcdClient client, string name)
             yield return leader;
 
             var options = new WatchOptions { StartRevision = known + 1 };
-            await using Watcher watcher = client.Watch.OpenShared(KeyRange.One(pair.Key), options);
+            Watcher watcher = client.Watch.OpenShared(KeyRange.One(pair.Key), options);
+            await using var closing = watcher.ConfigureAwait(false);
             bool isGone = false;
             while (!isGone)
             {
-                WatchResponse response = await watcher.NextAsync(cancellationToken);
+                WatchResponse response = await watcher.NextAsync(cancellationToken).ConfigureAwait(false);
                 foreach (Event change in response.Events)
                 {
                     isGone = change.Type == Event.Types.EventType.Delete;
@@ -152,10 +155,11 @@ public sealed class Election(EtcdClient client, string name)
     private async Task<(ResponseHeader Header, KeyValue Pair)> FirstPutAsync(long revision, CancellationToken cancellationToken)
     {
         var options = new WatchOptions { StartRevision = revision + 1, NoDelete = true };
-        await using Watcher watcher = client.Watch.OpenShared(KeyRange.Prefix(_prefix), options);
+        Watcher watcher = client.Watch.OpenShared(KeyRange.Prefix(_prefix), options);
+        await using var closing = watcher.ConfigureAwait(false);
         while (true)
         {
-            WatchResponse response = await watcher.NextAsync(cancellationToken);
+            WatchResponse response = await watcher.NextAsync(cancellationToken).ConfigureAwait(false);
             if (response.Events.Count > 0)
                 return (response.Header, response.Events[0].Kv);
         }

@@ -29,18 +29,19 @@ public sealed class EtcdMutex(Session session, string name)
     /// <exception cref="SessionExpiredException">The session's lease ended while waiting.</exception>
     public async Task LockAsync(CancellationToken cancellationToken = default)
     {
-        QueueKey place = await EnterAsync(cancellationToken);
+        QueueKey place = await EnterAsync(cancellationToken).ConfigureAwait(false);
         if (place.IsFirst)
             return;
         try
         {
-            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
+            Header = await session.WhileAliveAsync(
+                ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken).ConfigureAwait(false)
                 ?? throw new SessionExpiredException();
             session.Keys.Add(Key, Header.Revision);
         }
         catch
         {
-            await LeaveAsync(place);
+            await LeaveAsync(place).ConfigureAwait(false);
             throw;
         }
     }
@@ -50,10 +51,10 @@ public sealed class EtcdMutex(Session session, string name)
     /// <exception cref="SessionExpiredException">The session's lease has ended.</exception>
     public async Task<bool> TryLockAsync(CancellationToken cancellationToken = default)
     {
-        QueueKey place = await EnterAsync(cancellationToken);
+        QueueKey place = await EnterAsync(cancellationToken).ConfigureAwait(false);
         if (place.IsFirst)
             return true;
-        await LeaveAsync(place);
+        await LeaveAsync(place).ConfigureAwait(false);
         return false;
     }
 
@@ -64,13 +65,16 @@ public sealed class EtcdMutex(Session session, string name)
     {
         if (Key.IsEmpty)
             return;
-        await session.WhileAliveAsync(ended => QueueKey.DeleteAsync(session, Key, _revision).WaitAsync(ended), cancellationToken);
+        await session.WhileAliveAsync(ended => QueueKey.DeleteAsync(session, Key, _revision).WaitAsync(ended), cancellationToken)
+            .ConfigureAwait(false);
         Forget();
     }
 
     private async Task<QueueKey> EnterAsync(CancellationToken cancellationToken)
     {
-        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, ByteString.Empty, isQueued: !Key.IsEmpty, ended), cancellationToken)
+        QueueKey place = await session.WhileAliveAsync(
+            ended => QueueKey.EnterAsync(session, _prefix, ByteString.Empty, isQueued: !Key.IsEmpty, ended), cancellationToken)
+                .ConfigureAwait(false)
             ?? throw new SessionExpiredException();
         Key = place.Key;
         _revision = place.Revision;

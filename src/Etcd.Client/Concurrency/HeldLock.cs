@@ -31,8 +31,8 @@ internal sealed class HeldLock : IEtcdLock
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
-        await _released.CancelAsync();
-        await _session.EndAsync();
+        await _released.CancelAsync().ConfigureAwait(false);
+        await _session.EndAsync().ConfigureAwait(false);
     }
 
     private void Lose()
@@ -47,8 +47,8 @@ internal sealed class HeldLock : IEtcdLock
         try
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(_released.Token, _session.Lost);
-            while (!await WaitForDeleteAsync(revision, end.Token))
-                revision = await FindRevisionAsync(end.Token) ?? throw new SessionExpiredException();
+            while (!await WaitForDeleteAsync(revision, end.Token).ConfigureAwait(false))
+                revision = await FindRevisionAsync(end.Token).ConfigureAwait(false) ?? throw new SessionExpiredException();
         }
         catch (Exception problem) when (problem is OperationCanceledException or SessionExpiredException or ObjectDisposedException)
         {
@@ -62,7 +62,7 @@ internal sealed class HeldLock : IEtcdLock
     {
         try
         {
-            await _session.Client.Watch.WaitForDeleteAsync(_place.Key, revision, cancellationToken);
+            await _session.Client.Watch.WaitForDeleteAsync(_place.Key, revision, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (EtcdClientException)
@@ -76,10 +76,11 @@ internal sealed class HeldLock : IEtcdLock
     {
         while (true)
         {
-            await Task.Delay(s_pause, cancellationToken);
+            await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
             try
             {
-                RangeResponse found = await _session.Client.Kv.RangeAsync(KeyRange.One(_place.Key), cancellationToken);
+                RangeResponse found =
+                    await _session.Client.Kv.RangeAsync(KeyRange.One(_place.Key), cancellationToken).ConfigureAwait(false);
                 return found.Kvs is [var pair] && pair.CreateRevision == _place.Revision ? found.Header.Revision : null;
             }
             catch (EtcdClientException)

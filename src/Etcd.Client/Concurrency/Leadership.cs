@@ -14,12 +14,13 @@ internal static class Leadership
         while (true)
         {
             // The lease stays alive until the work has ended, so that the next leader does not overlap with a slow shutdown.
-            await using HeldLock held = await queue.AcquireAsync(cancellationToken);
+            HeldLock held = await queue.AcquireAsync(cancellationToken).ConfigureAwait(continueOnCapturedContext: true);
+            await using var releasing = held.ConfigureAwait(continueOnCapturedContext: true);
             using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, held.Lost);
             try
             {
                 leading.Token.ThrowIfCancellationRequested();
-                await work(held, leading.Token);
+                await work(held, leading.Token).ConfigureAwait(continueOnCapturedContext: true);
                 if (!held.Lost.IsCancellationRequested)
                     return;
             }
@@ -35,7 +36,8 @@ internal static class Leadership
     {
         ArgumentNullException.ThrowIfNull(name);
         KeyRange all = KeyRange.Prefix(name + "/");
-        IEnumerable<KeyValue> candidates = LockQueue.Contenders(await client.Kv.RangeAsync(all, cancellationToken), all);
+        IEnumerable<KeyValue> candidates =
+            LockQueue.Contenders(await client.Kv.RangeAsync(all, cancellationToken).ConfigureAwait(false), all);
         return candidates.MinBy(static pair => pair.CreateRevision)?.ValueAsString();
     }
 }

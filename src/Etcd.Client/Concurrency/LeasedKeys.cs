@@ -37,7 +37,7 @@ internal sealed class LeasedKeys(WatchClient watches, Action checkLease, Cancell
         try
         {
             for (long? from = startRevision; from is not null; checkLease())
-                from = await WaitForDeleteAsync(key, from.Value, end.Token);
+                from = await WaitForDeleteAsync(key, from.Value, end.Token).ConfigureAwait(false);
         }
         catch (EtcdClientException problem) when (problem.Description.StartsWith(WatchOrigin.WentBack, StringComparison.Ordinal))
         {
@@ -59,7 +59,7 @@ internal sealed class LeasedKeys(WatchClient watches, Action checkLease, Cancell
     {
         try
         {
-            await watches.WaitForDeleteAsync(key, startRevision, cancellationToken);
+            await watches.WaitForDeleteAsync(key, startRevision, cancellationToken).ConfigureAwait(false);
             return null;
         }
         catch (WatchCanceledException end) when (end.CompactRevision > startRevision)

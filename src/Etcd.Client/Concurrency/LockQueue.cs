@@ -45,7 +45,7 @@ internal sealed class LockQueue
         keys.Kvs.Where(pair => !pair.Key.Span[prefix.Key.Length..].Contains((byte)'/'));
 
     public async Task<HeldLock> AcquireAsync(CancellationToken cancellationToken) =>
-        (await TryAcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken))!;
+        (await TryAcquireAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))!;
 
     /// <param name="timeout">For the wait for other holders. A free lock is taken however long the round trips take.</param>
     public async Task<HeldLock?> TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken)
@@ -58,12 +58,12 @@ internal sealed class LockQueue
             {
                 try
                 {
-                    return await QueueOnceAsync(patience.Token, cancellationToken);
+                    return await QueueOnceAsync(patience.Token, cancellationToken).ConfigureAwait(false);
                 }
                 catch (EtcdClientException problem) when (QueuesAgain(problem))
                 {
                     _candidate?.OnRetry?.Invoke(problem);
-                    await Task.Delay(s_pause, patience.Token);
+                    await Task.Delay(s_pause, patience.Token).ConfigureAwait(false);
                 }
             }
         }
@@ -81,11 +81,13 @@ internal sealed class LockQueue
     private async Task<HeldLock> QueueOnceAsync(CancellationToken patience, CancellationToken cancellationToken)
     {
         Session session =
-            await TimeLimit.RunAsync(_client, limit => Session.StartAsync(_client, _ttlSeconds, Margin, limit), cancellationToken);
+            await TimeLimit.RunAsync(_client, limit => Session.StartAsync(_client, _ttlSeconds, Margin, limit), cancellationToken)
+                .ConfigureAwait(false);
         HeldLock? held = null;
         try
         {
-            held = await session.WhileAliveAsync(ended => EnterAndWaitAsync(session, patience, ended), cancellationToken) is { } first
+            held = await session.WhileAliveAsync(
+                ended => EnterAndWaitAsync(session, patience, ended), cancellationToken).ConfigureAwait(false) is { } first
                 ? new HeldLock(session, first, first.Header.Revision)
                 : throw new SessionExpiredException();
             return held;
@@ -93,7 +95,7 @@ internal sealed class LockQueue
         finally
         {
             if (held is null)
-                await session.EndAsync();
+                await session.EndAsync().ConfigureAwait(false);
         }
     }
 
@@ -103,7 +105,8 @@ internal sealed class LockQueue
     {
         ByteString value = ByteString.CopyFromUtf8(_candidate?.Value ?? "");
         QueueKey place = await TimeLimit.RunAsync(
-            _client, limit => QueueKey.EnterAsync(session, _prefix, value, isQueued: false, limit), cancellationToken);
+            _client, limit => QueueKey.EnterAsync(session, _prefix, value, isQueued: false, limit), cancellationToken)
+                .ConfigureAwait(false);
         _hasEntered = true;
         if (place.IsFirst)
             return place;
@@ -113,16 +116,16 @@ internal sealed class LockQueue
             try
             {
                 (KeyValue? older, ResponseHeader header) = isFirstLook
-                    ? await TimeLimit.RunAsync(_client, limit => FindOlderAsync(place, limit), cancellationToken)
-                    : await FindOlderAsync(place, waiting.Token);
+                    ? await TimeLimit.RunAsync(_client, limit => FindOlderAsync(place, limit), cancellationToken).ConfigureAwait(false)
+                    : await FindOlderAsync(place, waiting.Token).ConfigureAwait(false);
                 if (older is null)
                     return place with { Header = header };
                 waiting.Token.ThrowIfCancellationRequested();
-                await _client.Watch.WaitForDeleteAsync(older.Key, header.Revision, waiting.Token);
+                await _client.Watch.WaitForDeleteAsync(older.Key, header.Revision, waiting.Token).ConfigureAwait(false);
             }
             catch (EtcdClientException problem) when (MayPass(problem))
             {
-                await Task.Delay(s_pause, waiting.Token);
+                await Task.Delay(s_pause, waiting.Token).ConfigureAwait(false);
             }
         }
     }
@@ -134,7 +137,8 @@ internal sealed class LockQueue
     {
         KeyRange all = KeyRange.Prefix(_prefix);
         var older = new RangeRequest { Key = all.Key, RangeEnd = all.End, KeysOnly = true, MaxCreateRevision = place.Revision - 1 };
-        TxnResponse response = await _client.Kv.Txn().If(place.IsThere()).Then(Operation.Range(older)).CommitAsync(cancellationToken);
+        TxnResponse response =
+            await _client.Kv.Txn().If(place.IsThere()).Then(Operation.Range(older)).CommitAsync(cancellationToken).ConfigureAwait(false);
         if (!response.Succeeded)
             throw new SessionExpiredException();
         return (Contenders(response.Responses[0].ResponseRange, all).MaxBy(static pair => pair.CreateRevision), response.Header);

@@ -31,14 +31,14 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
             SortTarget = RangeRequest.Types.SortTarget.Create,
         };
-        await session.Departures.WaitAsync(key, cancellationToken);
+        await session.Departures.WaitAsync(key, cancellationToken).ConfigureAwait(false);
         if (session.Departures.Unconfirmed(key) is { } revision)
-            await DeleteAsync(session, key, revision).WaitAsync(cancellationToken);
+            await DeleteAsync(session, key, revision).WaitAsync(cancellationToken).ConfigureAwait(false);
         int attempts = 0;
         Task<QueueKey> entering = RepeatAsync(session, WriteAsync, session.Expired);
         try
         {
-            return await entering.WaitAsync(cancellationToken);
+            return await entering.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -54,15 +54,15 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
                 .If(Condition.Missing(key))
                 .Then(Operation.Put(key, value, session.LeaseId), Operation.Range(first))
                 .Else(Operation.Range(KeyRange.One(key)), Operation.Range(first))
-                .CommitAsync(session.Expired));
+                .CommitAsync(session.Expired).ConfigureAwait(false));
         }
 
         async Task UndoAsync()
         {
-            QueueKey place = await entering;
+            QueueKey place = await entering.ConfigureAwait(false);
             // A key that existed already may be from an attempt whose answer was lost.
             if (place.OldValue is null || (attempts > 1 && !isQueued))
-                await DeleteAsync(session, key, place.Revision);
+                await DeleteAsync(session, key, place.Revision).ConfigureAwait(false);
         }
     }
 
@@ -97,14 +97,14 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
                     SortTarget = RangeRequest.Types.SortTarget.Create,
                     MaxCreateRevision = Revision - 1,
                 }))
-                .CommitAsync(cancellationToken);
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
             if (!response.Succeeded)
                 throw new SessionExpiredException();
             RangeResponse older = response.Responses[0].ResponseRange;
             if (older.Kvs.Count == 0)
                 return response.Header;
             // Starts at the revision of the read, so that a delete in between is not missed.
-            await client.Watch.WaitForDeleteAsync(older.Kvs[0].Key, response.Header.Revision, cancellationToken);
+            await client.Watch.WaitForDeleteAsync(older.Kvs[0].Key, response.Header.Revision, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -131,11 +131,11 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
         {
             try
             {
-                return await step();
+                return await step().ConfigureAwait(false);
             }
             catch (EtcdClientException problem) when (MayPass(problem, session.Client))
             {
-                await Task.Delay(s_pauseBeforeRetry, cancellationToken);
+                await Task.Delay(s_pauseBeforeRetry, cancellationToken).ConfigureAwait(false);
                 if (session.Lost.IsCancellationRequested)
                     throw;
             }

@@ -52,13 +52,13 @@ public sealed class Session : IAsyncDisposable
     internal static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, double margin, CancellationToken cancellationToken)
     {
         LeaseTerm asked = LeaseTerm.Begin() with { Margin = margin };
-        LeaseGrantResponse granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken);
+        LeaseGrantResponse granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken).ConfigureAwait(false);
         LeaseTerm term = asked with { Length = TimeSpan.FromSeconds(granted.TTL) };
         if (term.Left < term.RenewalInterval)
         {
             // The request has waited for the cluster, so the lease is younger than it seems. A renewal shows that.
             term = LeaseTerm.Begin(term.Length) with { Margin = margin };
-            await client.Lease.KeepAliveOnceAsync(granted.ID, cancellationToken);
+            await client.Lease.KeepAliveOnceAsync(granted.ID, cancellationToken).ConfigureAwait(false);
         }
         return new Session(client, granted.ID, term);
     }
@@ -71,7 +71,8 @@ public sealed class Session : IAsyncDisposable
     /// renewal.</remarks>
     public async Task<PutResponse> PutAsync(ByteString key, ByteString value, CancellationToken cancellationToken = default)
     {
-        PutResponse response = await Client.Kv.PutAsync(new PutRequest { Key = key, Value = value, Lease = LeaseId }, cancellationToken);
+        PutResponse response =
+            await Client.Kv.PutAsync(new PutRequest { Key = key, Value = value, Lease = LeaseId }, cancellationToken).ConfigureAwait(false);
         Keys.Add(key, response.Header.Revision);
         return response;
     }
@@ -83,16 +84,16 @@ public sealed class Session : IAsyncDisposable
     /// <summary>Stops keeping the lease alive without revoking it: its keys stay until it expires.</summary>
     public async Task OrphanAsync()
     {
-        await _closing.CancelAsync();
-        await _keepingAlive;
+        await _closing.CancelAsync().ConfigureAwait(false);
+        await _keepingAlive.ConfigureAwait(false);
     }
 
     /// <summary>Ends the session and revokes the lease, so that its keys are deleted at once.</summary>
     public async Task CloseAsync(CancellationToken cancellationToken = default)
     {
-        await OrphanAsync();
-        await Client.Lease.RevokeAsync(LeaseId, cancellationToken);
-        await _expired.CancelAsync();
+        await OrphanAsync().ConfigureAwait(false);
+        await Client.Lease.RevokeAsync(LeaseId, cancellationToken).ConfigureAwait(false);
+        await _expired.CancelAsync().ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -101,7 +102,7 @@ public sealed class Session : IAsyncDisposable
         {
             using var limit = new CancellationTokenSource(s_closingLimit);
             // A lost lease has ended; whoever waits to hear of it must not wait for a server that does not answer.
-            await (Lost.IsCancellationRequested ? OrphanAsync() : CloseAsync(limit.Token));
+            await (Lost.IsCancellationRequested ? OrphanAsync() : CloseAsync(limit.Token)).ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException or ObjectDisposedException)
         {
@@ -121,10 +122,10 @@ public sealed class Session : IAsyncDisposable
 
         async Task RevokeAndDisposeAsync()
         {
-            await OrphanAsync();
-            await LeaseCleanup.RunAsync(limit => Client.Lease.RevokeAsync(LeaseId, limit));
-            await _expired.CancelAsync();
-            await DisposeAsync();
+            await OrphanAsync().ConfigureAwait(false);
+            await LeaseCleanup.RunAsync(limit => Client.Lease.RevokeAsync(LeaseId, limit)).ConfigureAwait(false);
+            await _expired.CancelAsync().ConfigureAwait(false);
+            await DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -136,7 +137,7 @@ public sealed class Session : IAsyncDisposable
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Expired);
         try
         {
-            T result = await action(end.Token);
+            T result = await action(end.Token).ConfigureAwait(false);
             return Expired.IsCancellationRequested ? null : result;
         }
         catch (OperationCanceledException) when (Expired.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
@@ -155,7 +156,8 @@ public sealed class Session : IAsyncDisposable
     {
         try
         {
-            await foreach (LeaseKeepAliveResponse _ in Client.Lease.KeepAliveAsync(LeaseId, term, _renewNow.WaitAsync, _closing.Token))
+            await foreach (LeaseKeepAliveResponse _ in
+                Client.Lease.KeepAliveAsync(LeaseId, term, _renewNow.WaitAsync, _closing.Token).ConfigureAwait(false))
             {
                 // An answer means that the lease was renewed. Nothing else is needed of it.
             }
@@ -167,10 +169,10 @@ public sealed class Session : IAsyncDisposable
         catch (OperationCanceledException)
         {
             // The session's owner has closed it.
-            await _lost.CancelAsync();
+            await _lost.CancelAsync().ConfigureAwait(false);
             return;
         }
         // Lost first: it must not wait for the calls that end with the lease.
-        await Task.WhenAll(_lost.CancelAsync(), _expired.CancelAsync());
+        await Task.WhenAll(_lost.CancelAsync(), _expired.CancelAsync()).ConfigureAwait(false);
     }
 }

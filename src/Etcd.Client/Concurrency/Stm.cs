@@ -7,7 +7,8 @@ public static class Stm
 {
     /// <summary>Runs <paramref name="apply"/> until no key that it read (and, with some isolation levels, wrote) was changed by others in the
     /// meantime. Then its writes are committed.</summary>
-    /// <param name="apply">May run several times; must have no effect outside the transaction.</param>
+    /// <param name="apply">May run several times, on the caller's synchronization context; must have no effect outside the
+    /// transaction.</param>
     public static async Task<TxnResponse> RunAsync(
         EtcdClient client, StmIsolation isolation, Func<StmTransaction, CancellationToken, Task> apply, CancellationToken cancellationToken = default)
     {
@@ -16,8 +17,8 @@ public static class Stm
         while (true)
         {
             var transaction = new StmTransaction(client, isolation, prefetched);
-            await apply(transaction, cancellationToken);
-            TxnResponse response = await transaction.CommitAsync(cancellationToken);
+            await apply(transaction, cancellationToken).ConfigureAwait(continueOnCapturedContext: true);
+            TxnResponse response = await transaction.CommitAsync(cancellationToken).ConfigureAwait(continueOnCapturedContext: true);
             if (response.Succeeded)
                 return response;
             prefetched = transaction.Prefetched(response);

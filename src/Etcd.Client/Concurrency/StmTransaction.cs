@@ -28,7 +28,7 @@ public sealed class StmTransaction
     {
         if (_writes.TryGetValue(key, out RequestOp? write))
             return write.RequestPut?.Value.ToStringUtf8();
-        return (await ReadAsync(key, cancellationToken))?.Value.ToStringUtf8();
+        return (await ReadAsync(key, cancellationToken).ConfigureAwait(false))?.Value.ToStringUtf8();
     }
 
     /// <param name="leaseId">0 for none.</param>
@@ -79,7 +79,8 @@ public sealed class StmTransaction
             {
                 KeyRange range = KeyRange.One(key);
                 long revision = readsSnapshot ? _snapshotRevision : 0;
-                read = await _client.Kv.RangeAsync(new RangeRequest { Key = range.Key, Revision = revision, Serializable = revision != 0 }, cancellationToken);
+                var request = new RangeRequest { Key = range.Key, Revision = revision, Serializable = revision != 0 };
+                read = await _client.Kv.RangeAsync(request, cancellationToken).ConfigureAwait(false);
             }
             if (_snapshotRevision == 0)
                 _snapshotRevision = read.Header.Revision;

@@ -62,7 +62,7 @@ internal sealed class BalancedConnection : IConnection
     public async Task EnsureTokenAsync(CancellationToken cancellationToken)
     {
         if (_tokens.NeedsFetching)
-            await FetchTokenAsync(stale: null, cancellationToken);
+            await FetchTokenAsync(stale: null, cancellationToken).ConfigureAwait(false);
     }
 
     public Task RenewTokenAsync(string? stale, CancellationToken cancellationToken) => FetchTokenAsync(stale, cancellationToken);
@@ -77,7 +77,7 @@ internal sealed class BalancedConnection : IConnection
         {
             bool isAuthenticate = ReferenceEquals(method, AuthMethods.Authenticate);
             if (!isAuthenticate && _tokens.NeedsFetching)
-                await FetchTokenAsync(stale: null, attempts, cancellationToken);
+                await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
             while (true)
             {
                 Endpoint? endpoint = null;
@@ -85,7 +85,7 @@ internal sealed class BalancedConnection : IConnection
                 string? token = isAuthenticate ? null : _tokens.Current;
                 try
                 {
-                    endpoint = await _pool.NextAsync(attempts.Token);
+                    endpoint = await _pool.NextAsync(attempts.Token).ConfigureAwait(false);
                     outage = endpoint.Channel.Outage;
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
                     UnaryCall<TResponse> call = endpoint.Channel.Start(method, request, attempt, cancellationToken);
@@ -123,9 +123,9 @@ internal sealed class BalancedConnection : IConnection
                         attempts.LastRejection = new StuckCall(endpoint.Text, status.Message);
                     // An expired token is routine and costs no pause.
                     if (!needsToken || attempts.Count > 1)
-                        await attempts.PauseAsync(RetryPolicy.PauseAfter(attempts.Count - 1, _pool.Count));
+                        await attempts.PauseAsync(RetryPolicy.PauseAfter(attempts.Count - 1, _pool.Count)).ConfigureAwait(false);
                     if (needsToken)
-                        await FetchTokenAsync(token, attempts, cancellationToken);
+                        await FetchTokenAsync(token, attempts, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -138,16 +138,17 @@ internal sealed class BalancedConnection : IConnection
     {
         using var attempts = new CallAttempts(method.Path, options.Timeout ?? options.OpeningTimeout, onFailure: null, _time, cancellationToken);
         if (_tokens.NeedsFetching)
-            await FetchTokenAsync(stale: null, attempts, cancellationToken);
+            await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
         while (true)
         {
             Endpoint? endpoint = null;
             try
             {
-                endpoint = await _pool.NextAsync(attempts.Token);
+                endpoint = await _pool.NextAsync(attempts.Token).ConfigureAwait(false);
                 TimeSpan? rest = options.Timeout is null ? null : attempts.RemainingTime();
                 CallOptions attempt = options with { Timeout = rest, Metadata = Headers(options.Metadata, _tokens.Current) };
-                IStreamCall<TRequest, TResponse> stream = await endpoint.Channel.OpenStreamAsync(method, attempt, cancellationToken);
+                IStreamCall<TRequest, TResponse> stream =
+                    await endpoint.Channel.OpenStreamAsync(method, attempt, cancellationToken).ConfigureAwait(false);
                 endpoint.ReportReachable();
                 return new EndpointStream<TRequest, TResponse>(stream, endpoint, _pool);
             }
@@ -180,7 +181,7 @@ internal sealed class BalancedConnection : IConnection
     {
         try
         {
-            await FetchTokenAsync(stale, attempts.Token);
+            await FetchTokenAsync(stale, attempts.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -94,7 +94,7 @@ internal sealed class CallAttempts : IDisposable
             return;
         try
         {
-            await Task.Delay(pause, _time, Token);
+            await Task.Delay(pause, _time, Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!_cancelledByCaller.IsCancellationRequested)
         {

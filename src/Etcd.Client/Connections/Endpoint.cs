@@ -124,7 +124,7 @@ internal sealed class Endpoint : IDisposable
     {
         try
         {
-            await Channel.UnaryAsync(HealthMethods.Check, new(), Calls.Once, CancellationToken.None);
+            await Channel.UnaryAsync(HealthMethods.Check, new(), Calls.Once, CancellationToken.None).ConfigureAwait(false);
             return null;
         }
         catch (NoConnectionException problem)

@@ -36,18 +36,18 @@ internal sealed class EndpointPool : IDisposable
     {
         while (true)
         {
-            Endpoint inTurn = await NextInTurnAsync(cancellationToken);
+            Endpoint inTurn = await NextInTurnAsync(cancellationToken).ConfigureAwait(false);
             if (inTurn.HasPassedProbe)
                 return inTurn;
             if (!inTurn.IsBeingProbed)
             {
                 Task<NoConnectionException?> probe = inTurn.ProbeAsync();
-                if (await Task.WhenAny(probe, Task.Delay(headStart, _time, cancellationToken)) == probe)
-                    return await probe is { } problem ? throw problem : inTurn;
+                if (await Task.WhenAny(probe, Task.Delay(headStart, _time, cancellationToken)).ConfigureAwait(false) == probe)
+                    return await probe.ConfigureAwait(false) is { } problem ? throw problem : inTurn;
             }
             Endpoint[] due = [.. Volatile.Read(ref _endpoints).Where(static each => each.RemainingPause() == TimeSpan.Zero)];
             Task[] events = [.. due.Select(static each => each.ProbeAsync()), Task.Delay(headStart, _time, cancellationToken)];
-            await await Task.WhenAny(events);
+            await Task.WhenAny(events).Unwrap().ConfigureAwait(false);
             if (due.Where(static each => each.HasPassedProbe).MinBy(static each => each.IsAvoided) is { } responding)
                 return responding;
             if (IsHopeless && inTurn.Problem is { } lasting)
@@ -76,7 +76,7 @@ internal sealed class EndpointPool : IDisposable
             }
             if (avoided is not null)
                 return avoided;
-            await Task.Delay(shortest, _time, cancellationToken);
+            await Task.Delay(shortest, _time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     {
         try
         {
-            await stream.WriteAsync(message, cancellationToken);
+            await stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException problem)
         {
@@ -38,7 +38,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     {
         try
         {
-            TResponse? response = await stream.ReadAsync(cancellationToken);
+            TResponse? response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
             pool.Cluster.Check(endpoint, response);
             return response;
         }

@@ -43,13 +43,14 @@ internal sealed class TokenSource : IDisposable
     {
         if (_credentials is null)
             return;
-        await _fetching.WaitAsync(cancellationToken);
+        await _fetching.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             if (_isFetched && !ReferenceEquals(_token, stale))
                 return;
             var request = new AuthenticateRequest { Name = _credentials.UserName, Password = _credentials.Password };
-            AuthenticateResponse response = await invoker.UnaryAsync(AuthMethods.Authenticate, request, options, cancellationToken);
+            AuthenticateResponse response =
+                await invoker.UnaryAsync(AuthMethods.Authenticate, request, options, cancellationToken).ConfigureAwait(false);
             _token = response.Token;
             _isFetched = true;
         }

@@ -20,18 +20,19 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
         PutResponse response;
         try
         {
-            await GrantAsync(cancellationToken);
+            await GrantAsync(cancellationToken).ConfigureAwait(false);
             isGranted = true;
-            response = await PutAsync(cancellationToken);
+            response = await PutAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
             bool isRejected = problem is EtcdClientException { MayHaveBeenCarriedOut: false };
-            await CleanUpAsync(isGranted && !isRejected ? RevokeUnlessWrittenAsync : limit => leases.RevokeAsync(put.Lease, limit));
+            await CleanUpAsync(isGranted && !isRejected ? RevokeUnlessWrittenAsync : limit => leases.RevokeAsync(put.Lease, limit))
+                .ConfigureAwait(false);
             throw;
         }
         if (response.PrevKv is { Lease: > 0 and long former } && former != put.Lease && former == LeaseId((int)(former >> 32)))
-            await CleanUpAsync(limit => RevokeIfEmptyAsync(former, limit));
+            await CleanUpAsync(limit => RevokeIfEmptyAsync(former, limit)).ConfigureAwait(false);
         response.PrevKv = null;
         return response;
     }
@@ -51,7 +52,7 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
     {
         try
         {
-            await leases.GrantAsync(ttlSeconds, put.Lease, cancellationToken);
+            await leases.GrantAsync(ttlSeconds, put.Lease, cancellationToken).ConfigureAwait(false);
         }
         catch (EtcdClientException problem) when (problem.Is(EtcdError.LeaseExists))
         {
@@ -63,12 +64,12 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
     {
         try
         {
-            return await kv.PutAsync(new PutRequest(put) { PrevKv = true }, cancellationToken);
+            return await kv.PutAsync(new PutRequest(put) { PrevKv = true }, cancellationToken).ConfigureAwait(false);
         }
         catch (EtcdClientException problem) when (problem.Is(EtcdError.PermissionDenied))
         {
             // The previous value needs the permission to read, which a plain put does not.
-            return await kv.PutAsync(put, cancellationToken);
+            return await kv.PutAsync(put, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -76,19 +77,19 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
     private async Task RevokeUnlessWrittenAsync(CancellationToken cancellationToken)
     {
         // A read would overtake a put that is in the log and not yet committed. A grant goes through the log after it.
-        await GrantAsync(cancellationToken);
+        await GrantAsync(cancellationToken).ConfigureAwait(false);
         Compare isWritten = Condition.Lease(put.Key, Compare.Types.CompareResult.Equal, put.Lease);
         // Without a read, a member that lags would compare with its own state.
         RequestOp read = Operation.Range(new RangeRequest { Key = put.Key, CountOnly = true });
-        if (!(await kv.Txn().If(isWritten).Then(read).CommitAsync(cancellationToken)).Succeeded)
-            await leases.RevokeAsync(put.Lease, cancellationToken);
+        if (!(await kv.Txn().If(isWritten).Then(read).CommitAsync(cancellationToken).ConfigureAwait(false)).Succeeded)
+            await leases.RevokeAsync(put.Lease, cancellationToken).ConfigureAwait(false);
     }
 
     // A program may have read the lease from the key and attached keys to it, this one too.
     private async Task RevokeIfEmptyAsync(long lease, CancellationToken cancellationToken)
     {
-        LeaseTimeToLiveResponse found = await leases.TimeToLiveAsync(lease, withKeys: true, cancellationToken);
+        LeaseTimeToLiveResponse found = await leases.TimeToLiveAsync(lease, withKeys: true, cancellationToken).ConfigureAwait(false);
         if (found.Keys.Count == 0)
-            await leases.RevokeAsync(lease, cancellationToken);
+            await leases.RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -22,20 +22,20 @@ public sealed class KvClient : IKvClient
     /// <summary>The key with its value and revisions, or null if it does not exist.</summary>
     public async Task<KeyValue?> GetAsync(string key, CancellationToken cancellationToken = default)
     {
-        RangeResponse response = await RangeAsync(key, cancellationToken);
+        RangeResponse response = await RangeAsync(key, cancellationToken).ConfigureAwait(false);
         return response.Kvs.Count > 0 ? response.Kvs[0] : null;
     }
 
     /// <summary>The value of a key as text, or null if the key does not exist.</summary>
     /// <exception cref="EtcdClientException">Also if the value is not UTF-8; read its bytes with <see cref="GetAsync"/>.</exception>
     public async Task<string?> GetStringAsync(string key, CancellationToken cancellationToken = default) =>
-        await GetAsync(key, cancellationToken) is { } found ? ValueText.Read(found) : null;
+        await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found ? ValueText.Read(found) : null;
 
     /// <summary>The value of a key, read from JSON, or the type's default value if the key does not exist.</summary>
     /// <param name="typeInfo">From a <c>JsonSerializerContext</c> of yours, so that it works without reflection.</param>
     /// <exception cref="EtcdClientException">Also if the value is not JSON of this type.</exception>
     public async Task<T?> GetJsonAsync<T>(string key, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default) =>
-        await GetAsync(key, cancellationToken) is { } found ? ValueText.ReadJson(found, typeInfo) : default;
+        await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found ? ValueText.ReadJson(found, typeInfo) : default;
 
     /// <summary>Reads a range of any size at one revision.</summary>
     /// <remarks>After the first 1000 keys it asks for a stream. If the server has none, or the stream breaks, it reads the rest in pages.</remarks>
@@ -46,7 +46,7 @@ public sealed class KvClient : IKvClient
         var request = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = KeysPerPage };
         while (true)
         {
-            RangeResponse page = await RangeAsync(request, cancellationToken);
+            RangeResponse page = await RangeAsync(request, cancellationToken).ConfigureAwait(false);
             foreach (KeyValue pair in page.Kvs)
                 yield return pair;
             if (!page.More)
@@ -55,10 +55,11 @@ public sealed class KvClient : IKvClient
             if (request.Revision != 0)
                 continue;
             request.Revision = page.Header.Revision;
-            await using IAsyncEnumerator<RangeResponse> parts =
+            IAsyncEnumerator<RangeResponse> parts =
                 RangeStreamAsync(new RangeRequest(request) { Limit = 0 }, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            await using var closing = parts.ConfigureAwait(false);
             bool? hasPart;
-            while ((hasPart = await TryMoveNextAsync(parts)) == true)
+            while ((hasPart = await TryMoveNextAsync(parts).ConfigureAwait(false)) == true)
             {
                 foreach (KeyValue pair in parts.Current.Kvs)
                     yield return pair;
@@ -86,7 +87,8 @@ public sealed class KvClient : IKvClient
     public async IAsyncEnumerable<RangeResponse> RangeStreamAsync(
         RangeRequest request, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await foreach (RangeStreamResponse piece in _connection.StreamAsync(_connection, KvMethods.RangeStream, request, Calls.Once, cancellationToken))
+        await foreach (RangeStreamResponse piece in
+            _connection.StreamAsync(_connection, KvMethods.RangeStream, request, Calls.Once, cancellationToken).ConfigureAwait(false))
             yield return piece.RangeResponse;
     }
 
@@ -142,7 +144,7 @@ public sealed class KvClient : IKvClient
     {
         try
         {
-            return await parts.MoveNextAsync();
+            return await parts.MoveNextAsync().ConfigureAwait(false);
         }
         catch (EtcdClientException problem) when (!problem.Description.StartsWith(ClusterIdCheck.Mismatch, StringComparison.Ordinal))
         {

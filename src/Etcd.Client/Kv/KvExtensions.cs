@@ -19,7 +19,7 @@ public static class KvExtensions
     /// <exception cref="EtcdClientException">Also if the value is not JSON of this type.</exception>
     public static async Task<T?> GetJsonAsync<T>(
         this IKvClient kv, string key, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default) =>
-        await kv.GetAsync(key, cancellationToken) is { } found ? found.ValueAsJson(typeInfo) : default;
+        await kv.GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found ? found.ValueAsJson(typeInfo) : default;
 
     /// <inheritdoc cref="GetJsonAsync{T}(IKvClient, string, JsonTypeInfo{T}, CancellationToken)"/>
     [RequiresUnreferencedCode(ValueText.NeedsReflection), RequiresDynamicCode(ValueText.NeedsReflection)]

@@ -19,12 +19,12 @@ internal static class LeaseCleanup
             {
                 try
                 {
-                    await cleanup(limit.Token);
+                    await cleanup(limit.Token).ConfigureAwait(false);
                     return;
                 }
                 catch (EtcdClientException problem) when (MayPass(problem))
                 {
-                    await Task.Delay(s_pause, limit.Token);
+                    await Task.Delay(s_pause, limit.Token).ConfigureAwait(false);
                 }
             }
         }

@@ -49,19 +49,20 @@ public sealed class LeaseClient : ILeaseClient
     /// <exception cref="EtcdClientException"><see cref="EtcdError.LeaseNotFound"/> if the lease does not exist.</exception>
     public async Task<LeaseKeepAliveResponse> KeepAliveOnceAsync(long leaseId, CancellationToken cancellationToken = default)
     {
-        await Calls.TranslateAsync(_connection.EnsureTokenAsync(cancellationToken));
+        await Calls.TranslateAsync(_connection.EnsureTokenAsync(cancellationToken)).ConfigureAwait(false);
         CallOptions options = Calls.RequireLeader with { Timeout = _connection.RequestTimeout };
-        await using IStreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
-            await Calls.OpenAsync(_connection, LeaseMethods.KeepAlive, options, cancellationToken);
+        IStreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
+            await Calls.OpenAsync(_connection, LeaseMethods.KeepAlive, options, cancellationToken).ConfigureAwait(false);
+        await using var closing = call.ConfigureAwait(false);
         try
         {
-            await call.WriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellationToken);
+            await call.WriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException)
         {
             // The next read returns the server's reason.
         }
-        LeaseKeepAliveResponse? response = await Calls.ReadAsync(call, cancellationToken);
+        LeaseKeepAliveResponse? response = await Calls.ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return response is { TTL: > 0 } ? response : throw new EtcdClientException(EtcdError.LeaseNotFound);
     }
 
@@ -89,9 +90,9 @@ public sealed class LeaseClient : ILeaseClient
             try
             {
                 if (needsToken)
-                    await Calls.TranslateAsync(_connection.RenewTokenAsync(_connection.Token, limit.Token));
+                    await Calls.TranslateAsync(_connection.RenewTokenAsync(_connection.Token, limit.Token)).ConfigureAwait(false);
                 needsToken = false;
-                response = await KeepAliveOnceAsync(leaseId, limit.Token);
+                response = await KeepAliveOnceAsync(leaseId, limit.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
@@ -120,7 +121,7 @@ public sealed class LeaseClient : ILeaseClient
             }
             TimeSpan left = term.Left;
             if (left > TimeSpan.Zero)
-                await pauseAsync(CallLimit.ForTimer(pause < left ? pause : left), cancellationToken);
+                await pauseAsync(CallLimit.ForTimer(pause < left ? pause : left), cancellationToken).ConfigureAwait(false);
         }
     }
 

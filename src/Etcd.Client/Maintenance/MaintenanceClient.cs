@@ -27,12 +27,12 @@ public sealed class MaintenanceClient
     public async Task<AlarmResponse> AlarmDisarmAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken = default)
     {
         if (memberId != 0 || alarm != AlarmType.None)
-            return await DeactivateAsync(memberId, alarm, cancellationToken);
-        AlarmResponse raised = await AlarmListAsync(cancellationToken);
+            return await DeactivateAsync(memberId, alarm, cancellationToken).ConfigureAwait(false);
+        AlarmResponse raised = await AlarmListAsync(cancellationToken).ConfigureAwait(false);
         var lowered = new AlarmResponse();
         foreach (AlarmMember member in raised.Alarms)
         {
-            AlarmResponse response = await DeactivateAsync(member.MemberID, member.Alarm, cancellationToken);
+            AlarmResponse response = await DeactivateAsync(member.MemberID, member.Alarm, cancellationToken).ConfigureAwait(false);
             lowered.Alarms.AddRange(response.Alarms);
         }
         return lowered;

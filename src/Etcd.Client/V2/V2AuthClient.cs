@@ -17,10 +17,12 @@ public sealed class V2AuthClient
     public Task DisableAsync(CancellationToken cancellationToken = default) => SendAsync(new V2Request(HttpMethod.Delete, Switch), cancellationToken);
 
     public async Task<IReadOnlyList<string>> ListUsersAsync(CancellationToken cancellationToken = default) =>
-        [.. ((await SendAsync(new V2Request(HttpMethod.Get, Users), cancellationToken)).Read(V2Json.Default.UserList).Users ?? []).Select(user => user.Name)];
+        [.. ((await SendAsync(new V2Request(HttpMethod.Get, Users), cancellationToken).ConfigureAwait(false))
+            .Read(V2Json.Default.UserList).Users ?? []).Select(user => user.Name)];
 
     public async Task<V2User> GetUserAsync(string name, CancellationToken cancellationToken = default) =>
-        (await SendAsync(new V2Request(HttpMethod.Get, V2Request.PathOf(Users, name)), cancellationToken)).Read(V2Json.Default.V2User);
+        (await SendAsync(new V2Request(HttpMethod.Get, V2Request.PathOf(Users, name)), cancellationToken).ConfigureAwait(false))
+            .Read(V2Json.Default.V2User);
 
     /// <summary>Creates a user, or changes the password of an existing one. The server has one request for both.</summary>
     public Task SetPasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
@@ -36,10 +38,12 @@ public sealed class V2AuthClient
         SendAsync(new V2Request(HttpMethod.Delete, V2Request.PathOf(Users, name)), cancellationToken);
 
     public async Task<IReadOnlyList<string>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        [.. ((await SendAsync(new V2Request(HttpMethod.Get, Roles), cancellationToken)).Read(V2Json.Default.RoleList).Roles ?? []).Select(role => role.Name)];
+        [.. ((await SendAsync(new V2Request(HttpMethod.Get, Roles), cancellationToken).ConfigureAwait(false))
+            .Read(V2Json.Default.RoleList).Roles ?? []).Select(role => role.Name)];
 
     public async Task<V2Role> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
-        (await SendAsync(new V2Request(HttpMethod.Get, V2Request.PathOf(Roles, name)), cancellationToken)).Read(V2Json.Default.V2Role);
+        (await SendAsync(new V2Request(HttpMethod.Get, V2Request.PathOf(Roles, name)), cancellationToken).ConfigureAwait(false))
+            .Read(V2Json.Default.V2Role);
 
     public Task AddRoleAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(new RoleChange(name) { Permissions = new V2Permissions(new V2KeyPermissions()) }, cancellationToken);
@@ -60,7 +64,7 @@ public sealed class V2AuthClient
         SendAsync(new V2Request(HttpMethod.Put, V2Request.PathOf(Roles, change.Role)).WithJson(change, V2Json.Readable.RoleChange), cancellationToken);
 
     private async Task<V2Answer> SendAsync(V2Request request, CancellationToken cancellationToken) =>
-        (await _connection.SendAsync(request, cancellationToken)).Expect(HttpStatusCode.OK, HttpStatusCode.Created);
+        (await _connection.SendAsync(request, cancellationToken).ConfigureAwait(false)).Expect(HttpStatusCode.OK, HttpStatusCode.Created);
 }
 
 /// <summary>A user and the roles it has.</summary>

@@ -32,7 +32,7 @@ public sealed class V2Client : IDisposable
     /// <returns>False if the members advertise none. The endpoints then stay the same.</returns>
     public async Task<bool> SyncEndpointsAsync(CancellationToken cancellationToken = default)
     {
-        IReadOnlyList<V2Member> members = await Members.ListAsync(cancellationToken);
+        IReadOnlyList<V2Member> members = await Members.ListAsync(cancellationToken).ConfigureAwait(false);
         Uri[] published = [.. members.SelectMany(member => member.ClientUrls).Select(url => new Uri(url)).Distinct()];
         if (published.Length == 0)
             return false;
@@ -47,7 +47,7 @@ public sealed class V2Client : IDisposable
     /// <summary>The answer of one endpoint to a GET of any path, e.g. <c>/health</c>, whatever its status.</summary>
     /// <exception cref="V2EndpointException">It did not answer.</exception>
     public async Task<string> ReadAsync(Uri endpoint, string path, CancellationToken cancellationToken = default) =>
-        (await _connection.AskAsync(endpoint, new V2Request(HttpMethod.Get, path), cancellationToken)).Text;
+        (await _connection.AskAsync(endpoint, new V2Request(HttpMethod.Get, path), cancellationToken).ConfigureAwait(false)).Text;
 
     public void Dispose() => _connection.Dispose();
 }

@@ -32,7 +32,7 @@ internal sealed class V2Connection(V2ClientOptions options) : IDisposable
             try
             {
                 options.OnRequest?.Invoke(new V2SentRequest(request.Method.Method, request.UrlAt(endpoints[at]), request.Body));
-                V2Answer answer = await AskAsync(endpoints[at], request, cancellationToken);
+                V2Answer answer = await AskAsync(endpoints[at], request, cancellationToken).ConfigureAwait(false);
                 ThrowIfServerFailed(endpoints[at], answer.Status);
                 _first = at;
                 return answer;

@@ -19,7 +19,7 @@ public sealed class V2KeysClient
         {
             Query = { ["quorum"] = Text(options.IsQuorum), ["recursive"] = Text(options.IsRecursive), ["sorted"] = Text(options.IsSorted) },
         };
-        return await SendAsync(request, cancellationToken) ?? throw EmptyBody();
+        return await SendAsync(request, cancellationToken).ConfigureAwait(false) ?? throw EmptyBody();
     }
 
     /// <summary>Writes a key or creates a directory.</summary>
@@ -36,7 +36,7 @@ public sealed class V2KeysClient
         if (options.MustExist is { } mustExist)
             request.Query["prevExist"] = Text(mustExist);
         AddTimeToLive(form, options.TimeToLiveSeconds);
-        return await SendAsync(request.WithForm(form), cancellationToken) ?? throw EmptyBody();
+        return await SendAsync(request.WithForm(form), cancellationToken).ConfigureAwait(false) ?? throw EmptyBody();
     }
 
     /// <summary>Creates a key in a directory. The store chooses a name that sorts after those of earlier keys.</summary>
@@ -46,7 +46,7 @@ public sealed class V2KeysClient
         SortedDictionary<string, string> form = new(StringComparer.Ordinal) { ["value"] = value };
         AddTimeToLive(form, timeToLiveSeconds);
         V2Request request = new V2Request(HttpMethod.Post, V2Request.PathOf(Root, directory)) { IsOnce = true }.WithForm(form);
-        return await SendAsync(request, cancellationToken) ?? throw EmptyBody();
+        return await SendAsync(request, cancellationToken).ConfigureAwait(false) ?? throw EmptyBody();
     }
 
     public async Task<V2Response> DeleteAsync(string key, V2DeleteOptions options, CancellationToken cancellationToken = default)
@@ -57,7 +57,7 @@ public sealed class V2KeysClient
         if (options.IsRecursive)
             request.Query["recursive"] = "true";
         AddConditions(request, options.PreviousValue, options.PreviousIndex);
-        return await SendAsync(request, cancellationToken) ?? throw EmptyBody();
+        return await SendAsync(request, cancellationToken).ConfigureAwait(false) ?? throw EmptyBody();
     }
 
     /// <summary>Watches a key.</summary>
@@ -78,7 +78,7 @@ public sealed class V2KeysClient
 
     private async Task<V2Response?> SendAsync(V2Request request, CancellationToken cancellationToken)
     {
-        V2Answer answer = await _connection.SendAsync(request, cancellationToken);
+        V2Answer answer = await _connection.SendAsync(request, cancellationToken).ConfigureAwait(false);
         if (answer.Status is HttpStatusCode.OK or HttpStatusCode.Created)
             return answer.Body.Length == 0 ? null : answer.Read(V2Json.Default.V2Response) with { Index = answer.Index };
         KeyRefusal refusal = answer.Read(V2Json.Default.KeyRefusal);

@@ -52,10 +52,10 @@ internal sealed class V2Transport : IDisposable
             limit.CancelAfter(timeout);
         try
         {
-            using HttpResponseMessage response = await _http.SendAsync(message, limit.Token);
+            using HttpResponseMessage response = await _http.SendAsync(message, limit.Token).ConfigureAwait(false);
             // The limit ends with the response's headers. From here on only the caller's token counts.
             limit.CancelAfter(Timeout.InfiniteTimeSpan);
-            byte[] body = await response.Content.ReadAsByteArrayAsync(limit.Token);
+            byte[] body = await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false);
             return new V2Answer(response.StatusCode, IndexOf(response), body);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && limit.IsCancellationRequested)
@@ -97,8 +97,9 @@ internal sealed class V2Transport : IDisposable
         {
             return context.InitialRequestMessage.Options.TryGetValue(s_socketFile, out string? file)
                 ? new NetworkStream(
-                    await Dialer.Default.ConnectAsync(new UnixDomainSocketEndPoint(file), cancellationToken), ownsSocket: true)
-                : await Dialer.Default.OpenAsync(context, cancellationToken);
+                    await Dialer.Default.ConnectAsync(new UnixDomainSocketEndPoint(file), cancellationToken).ConfigureAwait(false),
+                    ownsSocket: true)
+                : await Dialer.Default.OpenAsync(context, cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException problem)
         {

@@ -23,7 +23,7 @@ public sealed class V2Watcher
     {
         while (true)
         {
-            if (await _keys.WaitAsync(_key, _next, _isRecursive, cancellationToken) is not { } response)
+            if (await _keys.WaitAsync(_key, _next, _isRecursive, cancellationToken).ConfigureAwait(false) is not { } response)
                 continue;
             _next = response.Node.ModifiedIndex + 1;
             return response;

@@ -35,7 +35,8 @@ internal sealed class SharedWatch(SharedWatchStream stream) : IStreamCall<WatchR
 
     public async ValueTask<WatchResponse?> ReadAsync(CancellationToken cancellationToken)
     {
-        if (await _backlog.Reader.WaitToReadAsync(cancellationToken) && _backlog.Reader.TryRead(out (WatchResponse Response, int Bytes) next))
+        if (await _backlog.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false)
+            && _backlog.Reader.TryRead(out (WatchResponse Response, int Bytes) next))
         {
             Interlocked.Add(ref _backlogBytes, -next.Bytes);
             return next.Response;

@@ -66,10 +66,12 @@ internal sealed class SharedWatchStream(IConnection connection, string? token)
     {
         try
         {
-            await using IStreamCall<WatchRequest, WatchResponse> call = await connection.OpenStreamAsync(WatchMethods.Watch, s_options, _closed.Token);
+            IStreamCall<WatchRequest, WatchResponse> call =
+                await connection.OpenStreamAsync(WatchMethods.Watch, s_options, _closed.Token).ConfigureAwait(false);
+            await using var closing = call.ConfigureAwait(false);
             _call = call;
             _ = WriteAsync(call);
-            while (await call.ReadAsync(_closed.Token) is { } response)
+            while (await call.ReadAsync(_closed.Token).ConfigureAwait(false) is { } response)
                 Dispatch(response);
             Close(problem: null);
         }
@@ -83,8 +85,8 @@ internal sealed class SharedWatchStream(IConnection connection, string? token)
     {
         try
         {
-            await foreach (WatchRequest request in _requests.Reader.ReadAllAsync(CancellationToken.None))
-                await call.WriteAsync(request, _closed.Token);
+            await foreach (WatchRequest request in _requests.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+                await call.WriteAsync(request, _closed.Token).ConfigureAwait(false);
         }
         catch (RpcException)
         {

@@ -26,9 +26,10 @@ public sealed class WatchClient
     public async IAsyncEnumerable<WatchResponse> WatchAsync(
         KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await using Watcher watcher = OpenShared(range, options);
+        Watcher watcher = OpenShared(range, options);
+        await using var closing = watcher.ConfigureAwait(false);
         while (true)
-            yield return await watcher.NextAsync(cancellationToken);
+            yield return await watcher.NextAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Reports each change of a key as text, from now on until cancelled.</summary>
@@ -53,7 +54,8 @@ public sealed class WatchClient
 
     internal async Task WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken cancellationToken)
     {
-        await foreach (WatchResponse response in WatchAsync(KeyRange.One(key), new WatchOptions { StartRevision = startRevision, NoPut = true }, cancellationToken))
+        var options = new WatchOptions { StartRevision = startRevision, NoPut = true };
+        await foreach (WatchResponse response in WatchAsync(KeyRange.One(key), options, cancellationToken).ConfigureAwait(false))
         {
             if (response.Events.Count > 0)
                 return;
@@ -63,7 +65,7 @@ public sealed class WatchClient
     internal async IAsyncEnumerable<KeyChange> ChangesAsync(
         KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (WatchResponse response in WatchAsync(range, options, cancellationToken))
+        await foreach (WatchResponse response in WatchAsync(range, options, cancellationToken).ConfigureAwait(false))
         {
             foreach (Event change in response.Events)
                 yield return new KeyChange(change);

@@ -38,7 +38,8 @@ internal sealed class WatchOrigin(IConnection connection, ByteString key)
         {
             // That member may only be lagging, which a linearizable read rules out.
             var read = new RangeRequest { Key = key, CountOnly = true };
-            current = (await connection.UnaryAsync(KvMethods.Range, read, Calls.Repeatable, cancellationToken)).Header;
+            current =
+                (await connection.UnaryAsync(KvMethods.Range, read, Calls.Repeatable, cancellationToken).ConfigureAwait(false)).Header;
         }
         if (current.ClusterId != _clusterId)
             throw Stop($"{ClusterIdCheck.Mismatch}: the watch began in cluster {_clusterId:x} and cannot go on in {current.ClusterId:x}");

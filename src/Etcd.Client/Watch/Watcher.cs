@@ -56,19 +56,19 @@ public sealed class Watcher : IAsyncDisposable
             bool wasOpen = _stream is not null;
             try
             {
-                _stream ??= await CreateAsync(cancellationToken);
-                response = await _stream.ReadAsync(cancellationToken);
+                _stream ??= await CreateAsync(cancellationToken).ConfigureAwait(false);
+                response = await _stream.ReadAsync(cancellationToken).ConfigureAwait(false);
                 if (response is { Created: true, Canceled: false })
-                    await _origin.CheckAsync(response.Header, cancellationToken);
+                    await _origin.CheckAsync(response.Header, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception problem) when (problem is RpcException or NoConnectionException)
             {
-                await RecoverAsync(problem, cancellationToken);
+                await RecoverAsync(problem, cancellationToken).ConfigureAwait(false);
                 continue;
             }
             catch (OperationCanceledException)
             {
-                await CloseStreamAsync();
+                await CloseStreamAsync().ConfigureAwait(false);
                 // The stream also ends with the token of the earlier call that opened it.
                 if (cancellationToken.IsCancellationRequested || !wasOpen)
                     throw;
@@ -77,10 +77,10 @@ public sealed class Watcher : IAsyncDisposable
             if (response is null)
             {
                 // The server ended the stream without an error, as it does when it stops, or the shared stream dropped this watch.
-                await CloseStreamAsync();
-                await Task.Delay(s_pauseBeforeResume, cancellationToken);
+                await CloseStreamAsync().ConfigureAwait(false);
+                await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
             }
-            else if (await AcceptAsync(response, cancellationToken))
+            else if (await AcceptAsync(response, cancellationToken).ConfigureAwait(false))
             {
                 return response;
             }
@@ -95,7 +95,8 @@ public sealed class Watcher : IAsyncDisposable
             return;
         try
         {
-            await stream.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() }, cancellationToken);
+            await stream.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() }, cancellationToken)
+                .ConfigureAwait(false);
             _isProgressWanted = false;
         }
         catch (RpcException)
@@ -110,7 +111,7 @@ public sealed class Watcher : IAsyncDisposable
     private async Task RecoverAsync(Exception problem, CancellationToken cancellationToken)
     {
         bool wasShared = _stream is SharedWatch;
-        await CloseStreamAsync();
+        await CloseStreamAsync().ConfigureAwait(false);
         GrpcStatus status = problem is RpcException call ? call.Status : ((NoConnectionException)problem).Status;
         if (wasShared && status.Code == StatusCode.ResourceExhausted)
         {
@@ -125,26 +126,28 @@ public sealed class Watcher : IAsyncDisposable
             throw new EtcdClientException(status, problem);
         if (!WantsNewToken(status.Message) && !MayPass(status.Code))
             throw new EtcdClientException(status, problem);
-        await Task.Delay(s_pauseBeforeResume, cancellationToken);
+        await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<IStreamCall<WatchRequest, WatchResponse>> CreateAsync(CancellationToken cancellationToken)
     {
         _fragments.Clear();
         if (_needsToken)
-            await _connection.RenewTokenAsync(_token, cancellationToken);
+            await _connection.RenewTokenAsync(_token, cancellationToken).ConfigureAwait(false);
         _needsToken = false;
-        await _connection.EnsureTokenAsync(cancellationToken);
+        await _connection.EnsureTokenAsync(cancellationToken).ConfigureAwait(false);
         _token = _connection.Token;
         IStreamCall<WatchRequest, WatchResponse> stream =
-            _sharing?.Join(_token) ?? await _connection.OpenStreamAsync(WatchMethods.Watch, Calls.RequireLeader, cancellationToken);
+            _sharing?.Join(_token)
+            ?? await _connection.OpenStreamAsync(WatchMethods.Watch, Calls.RequireLeader, cancellationToken).ConfigureAwait(false);
         try
         {
-            await stream.WriteAsync(new WatchRequest { CreateRequest = NewRequest() }, cancellationToken);
+            await stream.WriteAsync(new WatchRequest { CreateRequest = NewRequest() }, cancellationToken).ConfigureAwait(false);
             if (_isProgressWanted)
             {
                 _isProgressWanted = false;
-                await stream.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() }, cancellationToken);
+                await stream.WriteAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() }, cancellationToken)
+                    .ConfigureAwait(false);
             }
         }
         catch (RpcException)
@@ -178,10 +181,10 @@ public sealed class Watcher : IAsyncDisposable
     {
         if (response.Canceled)
         {
-            await CloseStreamAsync();
+            await CloseStreamAsync().ConfigureAwait(false);
             if (!WantsNewToken(response.CancelReason))
                 throw new WatchCanceledException(response);
-            await Task.Delay(s_pauseBeforeResume, cancellationToken);
+            await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
             return false;
         }
         _hasBegun = true;
@@ -235,6 +238,6 @@ public sealed class Watcher : IAsyncDisposable
         if (stream is SharedWatch { HasOverflowed: true })
             _sharing = null;
         if (stream is not null)
-            await stream.DisposeAsync();
+            await stream.DisposeAsync().ConfigureAwait(false);
     }
 }

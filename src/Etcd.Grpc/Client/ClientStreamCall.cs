@@ -15,7 +15,7 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
     {
         try
         {
-            await call.RequestStream.WriteAsync(message, cancellationToken);
+            await call.RequestStream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }
         catch (Core.RpcException problem)
         {
@@ -40,7 +40,7 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
     {
         try
         {
-            await call.RequestStream.CompleteAsync();
+            await call.RequestStream.CompleteAsync().ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is Core.RpcException or InvalidOperationException || IsOfTransport(problem))
         {
@@ -52,7 +52,7 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
     {
         try
         {
-            return await call.ResponseStream.MoveNext(cancellationToken) ? call.ResponseStream.Current : null;
+            return await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false) ? call.ResponseStream.Current : null;
         }
         catch (Core.RpcException problem)
         {

@@ -95,8 +95,8 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
             Task opened = StreamOpening.Watch();
             call = _invoker.AsyncDuplexStreamingCall(method.Stream, host: null, transport);
             // An error that ends the call before it is open arrives with its headers.
-            if (await Task.WhenAny(opened, call.ResponseHeadersAsync) != opened)
-                await call.ResponseHeadersAsync;
+            if (await Task.WhenAny(opened, call.ResponseHeadersAsync).ConfigureAwait(false) != opened)
+                await call.ResponseHeadersAsync.ConfigureAwait(false);
             return new ClientStreamCall<TRequest, TResponse>(this, call, transport);
         }
         catch (Core.RpcException problem)
@@ -152,7 +152,7 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
         Stream? connection = null;
         try
         {
-            connection = await DialAsync(timeout, cancellationToken);
+            connection = await DialAsync(timeout, cancellationToken).ConfigureAwait(false);
             Interlocked.Increment(ref _connections);
             return connection;
         }
@@ -168,11 +168,11 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
 
     private async ValueTask<Stream> DialAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken);
+        Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken).ConfigureAwait(false);
         if (_options.Tls is not { } tls)
             return new PlainStream(socket, Target, _options.Proxy, _options.WaitsForServer);
         _options.RefreshTls?.Invoke(tls);
-        return await SecureStream.ConnectAsync(new NetworkStream(socket, ownsSocket: true), tls, cancellationToken);
+        return await SecureStream.ConnectAsync(new NetworkStream(socket, ownsSocket: true), tls, cancellationToken).ConfigureAwait(false);
     }
 
     private Core.CallOptions ForTransport(CallOptions options, CancellationToken cancellationToken)

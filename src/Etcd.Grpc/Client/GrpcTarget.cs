@@ -24,7 +24,7 @@ public sealed record GrpcTarget(string Host, int Port, string? SocketPath = null
     {
         try
         {
-            return await new Dialer { Limit = timeout, Proxy = proxy }.ConnectAsync(Remote, cancellationToken);
+            return await new Dialer { Limit = timeout, Proxy = proxy }.ConnectAsync(Remote, cancellationToken).ConfigureAwait(false);
         }
         catch (SocketException problem)
         {

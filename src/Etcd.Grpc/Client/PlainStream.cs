@@ -27,19 +27,19 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
     {
         try
         {
-            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken);
+            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken).ConfigureAwait(false);
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
             // A server that has already closed the connection fails the next write before the first read.
-            await ThrowIfTlsAsync();
+            await ThrowIfTlsAsync().ConfigureAwait(false);
             throw;
         }
-        if (!waitsForServer || await _preface.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken))
+        if (!waitsForServer || await _preface.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))
             return;
         if (cancellationToken.IsCancellationRequested)
             throw NoConnectionException.WithoutPreface("i/o timeout");
-        await ThrowIfTlsAsync();
+        await ThrowIfTlsAsync().ConfigureAwait(false);
         throw NoConnectionException.WithoutPreface("EOF");
     }
 
@@ -48,12 +48,12 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         int count;
         try
         {
-            count = await base.ReadAsync(buffer, cancellationToken);
+            count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
             _preface.EndWait(hasArrived: false);
-            await ThrowIfTlsAsync();
+            await ThrowIfTlsAsync().ConfigureAwait(false);
             throw;
         }
         // The HTTP stack waits for data with an empty buffer. Such a read always returns 0, which does not mean that the server has hung up.
@@ -61,7 +61,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
             return count;
         _preface.EndWait(hasArrived: count > 0 && buffer.Span[0] != TlsAlert);
         if (!_preface.HasArrived)
-            await ThrowIfTlsAsync();
+            await ThrowIfTlsAsync().ConfigureAwait(false);
         return count;
     }
 
@@ -71,8 +71,9 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         using var limit = new CancellationTokenSource(s_timeToAsk);
         try
         {
-            Socket second = await target.DialAsync(proxy, limit.Token);
-            await using var secure = new SslStream(new NetworkStream(second, ownsSocket: true));
+            Socket second = await target.DialAsync(proxy, limit.Token).ConfigureAwait(false);
+            var secure = new SslStream(new NetworkStream(second, ownsSocket: true));
+            await using var closing = secure.ConfigureAwait(false);
             // Only whether it speaks TLS is asked, so any certificate will do.
             var anyone = new SslClientAuthenticationOptions
             {
@@ -80,7 +81,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
                 CertificateChainPolicy = ServerCertificateCheck.NoLookups,
                 RemoteCertificateValidationCallback = static (_, _, _, _) => true,
             };
-            await secure.AuthenticateAsClientAsync(anyone, limit.Token);
+            await secure.AuthenticateAsClientAsync(anyone, limit.Token).ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is IOException or SocketException or OperationCanceledException or System.Security.Authentication.AuthenticationException)
         {

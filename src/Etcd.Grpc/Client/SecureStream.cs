@@ -20,12 +20,12 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         var stream = new SecureStream(transport);
         try
         {
-            await stream.AuthenticateAsClientAsync(options, cancellationToken);
+            await stream.AuthenticateAsClientAsync(options, cancellationToken).ConfigureAwait(false);
             return stream;
         }
         catch
         {
-            await stream.DisposeAsync();
+            await stream.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -41,7 +41,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         bool hasArrived = false, hasOnlyWaited = false;
         try
         {
-            int count = await base.ReadAsync(buffer, cancellationToken);
+            int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             (hasArrived, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
             return count;
         }
@@ -61,20 +61,20 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
     {
         try
         {
-            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken);
+            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is IOException or InvalidOperationException)
         {
             // Once the reader has met the server's refusal, writes fail, a moment before the reader can say why.
-            await ThrowIfRefusedAsync(cancellationToken);
+            await ThrowIfRefusedAsync(cancellationToken).ConfigureAwait(false);
             throw;
         }
-        await ThrowIfRefusedAsync(cancellationToken);
+        await ThrowIfRefusedAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async Task ThrowIfRefusedAsync(CancellationToken cancellationToken)
     {
-        await _preface.WaitAsync(s_patience, cancellationToken);
+        await _preface.WaitAsync(s_patience, cancellationToken).ConfigureAwait(false);
         if (_refused is { } refused)
             throw refused;
     }

@@ -17,8 +17,7 @@ public readonly struct UnaryCall<TResponse>
         (_channel, _call, _request, _deadline) = (channel, call, request, deadline);
 
     /// <summary>Never throws.</summary>
-    public ConfiguredTaskAwaitable Ended =>
-        ((Task)_call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    public ConfiguredTaskAwaitable Ended => ((Task)_call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Returns the response, or throws as <see cref="ICallInvoker.UnaryAsync"/> does.</summary>
     /// <param name="cancellationToken">The token that the call was started with.</param>

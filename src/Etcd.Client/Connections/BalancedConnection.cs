@@ -16,21 +16,20 @@ internal sealed class BalancedConnection : IConnection
     private readonly TimeProvider _time;
     private readonly EndpointPool _pool;
     private readonly TokenSource _tokens;
-    private readonly bool _isPart;
     private readonly Dictionary<string, BalancedConnection> _pinned = [];
     private Metadata _usualHeaders = NewHeaders(fromCaller: null, token: null);
+    private bool _isDisposed;
 
     public BalancedConnection(EtcdClientOptions options, TimeProvider time)
-        : this(options, time, new TokenSource(options), isPart: false)
+        : this(options, time, new TokenSource(options))
     {
     }
 
-    private BalancedConnection(EtcdClientOptions options, TimeProvider time, TokenSource tokens, bool isPart)
+    private BalancedConnection(EtcdClientOptions options, TimeProvider time, TokenSource tokens)
     {
         _options = options;
         _time = time;
         _tokens = tokens;
-        _isPart = isPart;
         _pool = new EndpointPool(options, time);
     }
 
@@ -48,9 +47,10 @@ internal sealed class BalancedConnection : IConnection
             return this;
         lock (_pinned)
         {
+            ObjectDisposedException.ThrowIf(_isDisposed, typeof(EtcdClient));
             if (!_pinned.TryGetValue(endpoint, out BalancedConnection? pinned))
             {
-                pinned = new BalancedConnection(_options with { Endpoints = [endpoint] }, _time, _tokens, isPart: true);
+                pinned = new BalancedConnection(_options with { Endpoints = [endpoint] }, _time, _tokens);
                 _pinned.Add(endpoint, pinned);
             }
             return pinned;
@@ -169,12 +169,11 @@ internal sealed class BalancedConnection : IConnection
     {
         lock (_pinned)
         {
+            _isDisposed = true;
             foreach (BalancedConnection pinned in _pinned.Values)
                 pinned.Dispose();
         }
         _pool.Dispose();
-        if (!_isPart)
-            _tokens.Dispose();
     }
 
     private async Task FetchTokenAsync(string? stale, CallAttempts attempts, CancellationToken cancellationToken)

@@ -7,9 +7,10 @@ namespace Etcd.Client.Connections;
 
 /// <summary>The auth token that every call carries. It is fetched with user name and password, and again when the server no longer accepts
 /// it.</summary>
-internal sealed class TokenSource : IDisposable
+internal sealed class TokenSource
 {
     private readonly EtcdCredentials? _credentials;
+    // Never disposed: that would leave its waiters waiting. It has no handle to release.
     private readonly SemaphoreSlim _fetching = new(1, 1);
     private volatile string? _token;
     private volatile bool _isFetched;
@@ -65,6 +66,4 @@ internal sealed class TokenSource : IDisposable
             _fetching.Release();
         }
     }
-
-    public void Dispose() => _fetching.Dispose();
 }

@@ -28,6 +28,7 @@ public sealed class Watcher : IAsyncDisposable
     private bool _isProgressWanted;
     private bool _hasBegun;
     private bool _needsToken;
+    private volatile bool _isDisposed;
     private int _refusedTokens;
 
     internal Watcher(IConnection connection, KeyRange range, WatchOptions options, WatchClient? sharing)
@@ -56,8 +57,8 @@ public sealed class Watcher : IAsyncDisposable
             bool wasOpen = _stream is not null;
             try
             {
-                _stream ??= await CreateAsync(cancellationToken).ConfigureAwait(false);
-                response = await _stream.ReadAsync(cancellationToken).ConfigureAwait(false);
+                IStreamCall<WatchRequest, WatchResponse> stream = _stream ?? await OpenAsync(cancellationToken).ConfigureAwait(false);
+                response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
                 if (response is { Created: true, Canceled: false })
                     await _origin.CheckAsync(response.Header, cancellationToken).ConfigureAwait(false);
             }
@@ -105,7 +106,12 @@ public sealed class Watcher : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => CloseStreamAsync();
+    /// <summary>Ends the watch. Reads throw <see cref="ObjectDisposedException"/>, also one that is waiting for events.</summary>
+    public ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        return CloseStreamAsync();
+    }
 
     /// <summary>Prepares the next attempt after the stream has failed, or throws if that would fail as well.</summary>
     private async Task RecoverAsync(Exception problem, CancellationToken cancellationToken)
@@ -127,6 +133,18 @@ public sealed class Watcher : IAsyncDisposable
         if (!WantsNewToken(status.Message) && !MayPass(status.Code))
             throw new EtcdClientException(status, problem);
         await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<IStreamCall<WatchRequest, WatchResponse>> OpenAsync(CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        IStreamCall<WatchRequest, WatchResponse> stream = await CreateAsync(cancellationToken).ConfigureAwait(false);
+        // A full fence: either a concurrent disposal finds the stream, or the next line sees the disposal.
+        Interlocked.Exchange(ref _stream, stream);
+        if (!_isDisposed)
+            return stream;
+        await CloseStreamAsync().ConfigureAwait(false);
+        throw new ObjectDisposedException(typeof(Watcher).FullName);
     }
 
     private async Task<IStreamCall<WatchRequest, WatchResponse>> CreateAsync(CancellationToken cancellationToken)
@@ -232,8 +250,7 @@ public sealed class Watcher : IAsyncDisposable
 
     private async ValueTask CloseStreamAsync()
     {
-        IStreamCall<WatchRequest, WatchResponse>? stream = _stream;
-        _stream = null;
+        IStreamCall<WatchRequest, WatchResponse>? stream = Interlocked.Exchange(ref _stream, null);
         // On a stream of its own, HTTP/2's flow control makes the server wait for a slow reader.
         if (stream is SharedWatch { HasOverflowed: true })
             _sharing = null;

@@ -81,7 +81,6 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
     {
         foreach (MemberLink link in _links.Concat(_httpLinks.Values))
             link.Dispose();
-        _tokens.Dispose();
     }
 
     /// <summary>Tries the endpoint itself, and then the listener for HTTP that its member names.</summary>

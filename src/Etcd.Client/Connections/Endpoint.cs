@@ -142,7 +142,7 @@ internal sealed class Endpoint : IDisposable
     {
         if (address.IsTls == false || (address.IsTls is null && tls is null))
             return null;
-        HomeFolder.Ensure();
+        HomeFolder.EnsureIfUnknown();
         SslClientAuthenticationOptions own = Copy(tls ?? TlsSettings.Default());
         own.TargetHost ??= address.Target.Host;
         own.ApplicationProtocols = [SslApplicationProtocol.Http2];

@@ -20,7 +20,7 @@ internal static class TlsSettings
     {
         if ((certificateFile is null) != (keyFile is null))
             throw new ArgumentException("A certificate needs a key, and a key needs a certificate.", certificateFile is null ? nameof(certificateFile) : nameof(keyFile));
-        HomeFolder.Ensure();
+        HomeFolder.EnsureIfUnknown();
         CertificatePool? trusted = authorityFile is null ? null : new CertificatePool(ReadCertificates(authorityFile));
         var tls = new SslClientAuthenticationOptions
         {

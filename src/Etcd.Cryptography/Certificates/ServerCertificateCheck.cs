@@ -19,7 +19,7 @@ public static class ServerCertificateCheck
     {
         if (!OpenSslLibrary.IsPresent)
             throw new AuthenticationException($"tls: {OpenSslLibrary.Problem}; {OpenSslLibrary.Cure}");
-        HomeFolder.Ensure();
+        HomeFolder.EnsureIfUnknown();
         return (sender, certificate, chain, errors) =>
         {
             bool isNameChecked = acceptsCommonName && !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
@@ -33,7 +33,7 @@ public static class ServerCertificateCheck
     /// <remarks>Needs no OpenSSL before the first handshake.</remarks>
     public static SslClientAuthenticationOptions DefaultOptions()
     {
-        HomeFolder.Ensure();
+        HomeFolder.EnsureIfUnknown();
         return new SslClientAuthenticationOptions
         {
             CertificateChainPolicy = NoLookups,

@@ -50,7 +50,10 @@ internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
         host = host.Length == 0 && hasPort ? "localhost" : host;
         int port = hasPort ? PortOf(authority[(colon + 1)..]) : DefaultPort;
         if (port is < 0 or > 65535 || !Uri.TryCreate(host.Contains(':') ? $"http://[{host}]" : $"http://{host}", UriKind.Absolute, out _))
-            throw new FormatException($"endpoint \"{whole}\": want host:port");
+        {
+            string fix = whole.Contains(',') ? "; pass each endpoint separately, or all as etcd://host1:2379,host2:2379" : "";
+            throw new FormatException($"endpoint \"{whole}\": want host:port{fix}");
+        }
         return new GrpcTarget(host, port);
     }
 

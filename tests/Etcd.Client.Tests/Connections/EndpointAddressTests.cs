@@ -35,6 +35,12 @@ public class EndpointAddressTests
     }
 
     [Theory]
+    [InlineData("a:1,b:2")]
+    [InlineData("https://a:1,https://b:2")]
+    public void Parse_ListInOneText_NamesTheConnectionString(string text) =>
+        Assert.Contains("etcd://", Assert.Throws<FormatException>(() => EndpointAddress.Parse(text)).Message, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("")]
     [InlineData("a b:1")]
     [InlineData("http://")]

@@ -20,6 +20,7 @@ public sealed class Watcher : IAsyncDisposable
     private readonly KeyRange _range;
     private readonly WatchOptions _options;
     private readonly WatchOrigin _origin;
+    private readonly bool _asksForProgress;
     private readonly List<Event> _fragments = [];
     private IStreamCall<WatchRequest, WatchResponse>? _stream;
     // Null: the watch has a stream of its own.
@@ -38,6 +39,8 @@ public sealed class Watcher : IAsyncDisposable
         _options = options;
         _origin = new WatchOrigin(connection, range.Key);
         _sharing = sharing;
+        // Progress keeps a quiet watch's revision ahead of compactions. The owner of a stream asks for it explicitly.
+        _asksForProgress = options.ProgressNotify || sharing is not null;
         NextRevision = options.StartRevision;
     }
 
@@ -182,7 +185,7 @@ public sealed class Watcher : IAsyncDisposable
             Key = _range.Key,
             RangeEnd = _range.End,
             StartRevision = NextRevision,
-            ProgressNotify = _options.ProgressNotify,
+            ProgressNotify = _asksForProgress,
             PrevKv = _options.PreviousKeyValue,
             Fragment = _options.Fragment,
         };

@@ -113,6 +113,19 @@ public sealed class SharedWatchTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Watch_QuietUntilTheStreamBreaks_ResumesAfterTheLastProgress()
+    {
+        Task<long> next = NextAsync(Watch("c"));
+        Assert.True((await _stream.NextRequestAsync()).CreateRequest.ProgressNotify);
+        _stream.Answer(new WatchResponse { WatchId = 2, Created = true, Header = new ResponseHeader { Revision = 2 } });
+        _stream.Answer(new WatchResponse { WatchId = 2, Header = new ResponseHeader { Revision = 50 } });
+        _stream.End(EtcdError.NoLeader);
+
+        Assert.Equal(("c", 51), await CreateAsync(await NextStreamAsync(), id: 0, firstEvent: 60));
+        Assert.Equal(60, await next);
+    }
+
+    [Fact]
     public async Task Stream_LastWatchEnds_IsClosed()
     {
         await DisposeAsync();

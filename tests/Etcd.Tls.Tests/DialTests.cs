@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
@@ -60,6 +61,7 @@ public sealed class DialTests : IDisposable
     [InlineData(false)] // Signed with SHA-1, and trusted as it is.
     public async Task Dial_WeakCertificate_IsShownAndJudgedByTheServer(bool isShort)
     {
+        Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "needs OpenSSL");
         using var maker = new CertificateMaker();
         X509Certificate2 root = maker.Root("root of weak ones");
         Traits traits = new() { Subject = "weak" };

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using Etcd.Cryptography;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 
@@ -19,6 +20,7 @@ public sealed class HandshakeTests : IDisposable
     [CombinatorialEngines]
     public async Task Https_EveryVersionAndProtocol_IsServed(TlsEngine engine, SslProtocols protocols, int httpMajor)
     {
+        Assert.SkipUnless(SystemCryptography.Current.HasTls13 || protocols != SslProtocols.Tls13, "needs TLS 1.3");
         TestPair server = _pki.Issue();
         await using TlsServer host = await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key }, engine);
         using HttpClient client = host.NewClient(_pki, protocols: protocols, version: httpMajor == 2 ? HttpVersion.Version20 : HttpVersion.Version11);
@@ -149,6 +151,7 @@ public sealed class HandshakeTests : IDisposable
     [InlineData("", "TLS1.2", SslProtocols.Tls13)]
     public async Task Versions_OutsideTheFlags_AreRefused(string min, string max, SslProtocols offered)
     {
+        Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "needs OpenSSL");
         TestPair server = _pki.Issue();
         await using TlsServer host = await TlsServer.StartAsync(new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, MinVersion = min, MaxVersion = max });
         using HttpClient client = host.NewClient(_pki, protocols: offered);

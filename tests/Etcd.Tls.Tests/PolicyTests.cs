@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 
@@ -74,6 +75,7 @@ public sealed class PolicyTests : IDisposable
     [Fact]
     public void Load_VersionsAndSuites_FollowEtcdsRules()
     {
+        Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "needs OpenSSL");
         TlsSettings good = Served(_pki.Issue());
         Refused(good with { MinVersion = "TLS1.1" }, "unexpected TLS version \"TLS1.1\" (must be one of: TLS1.2, TLS1.3)", "--tls-min-version");
         Refused(good with { MinVersion = "TLS1.3", MaxVersion = "TLS1.2" }, "min version (TLS1.3) is greater than max version (TLS1.2)", "--tls-max-version");

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
@@ -25,6 +26,7 @@ internal sealed class AdapterFixture : IDisposable
 
     public AdapterFixture()
     {
+        Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "needs OpenSSL");
         TestPair server = _pki.Issue();
         _client = _pki.Issue("ann", [TestPki.ClientAuth]);
         _clientContext = SslStreamCertificateContext.Create(_client.Load(), null, offline: true);

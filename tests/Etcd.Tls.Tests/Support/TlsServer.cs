@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Microsoft.AspNetCore.Builder;
@@ -69,7 +70,8 @@ internal sealed class TlsServer : IAsyncDisposable
         chain.CustomTrustStore.ImportFromPem(authority.CaPem);
         var options = new SslClientAuthenticationOptions { CertificateChainPolicy = chain, EnabledSslProtocols = protocols, AllowTlsResume = false };
         if (certificate is not null)
-            options.ClientCertificateContext = SslStreamCertificateContext.Create(certificate.Load(), null, offline: true);
+            options.ClientCertificateContext =
+                SslStreamCertificateContext.Create(TlsKeys.Shared.Prepare(certificate.Load()), null, offline: true);
         return options;
     }
 

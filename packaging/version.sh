@@ -1,5 +1,5 @@
 #!/bin/sh
-# version.sh [release|commit|date|image-tag|nuget]: what these sources are, from git. Without a word the first three, one per line.
+# version.sh [release|commit|date|image-tag]: what these sources are, from git. Without a word the first three, one per line.
 #
 # A commit that has a tag "v…" is that release. Any other is the newest release in CHANGELOG.md and the time of the commit, so that it
 # sorts between that release and the next. The date is the commit's, not the clock's: the same commit gives the same programs.
@@ -23,8 +23,6 @@ case ${1:-} in
   release) echo "$release" ;;
   # A tag has no "+", and kubeadm fails unless it is a semantic version: there a number between dots may not begin with 0.
   image-tag) echo "$release" | sed -e 's/[+~]/-/g' -e ':join' -e 's/\(git[^.]*\)\./\1-/' -e 't join' ;;
-  # NuGet ignores what follows a "+", and has a fourth number.
-  nuget) echo "$release" | sed 's/+sharp\(\.[0-9]*\).*/\1/' ;;
   commit) echo "$commit" ;;
   date) echo "$date" ;;
   *) printf '%s\n' "$release" "$commit" "$date" ;;

@@ -12,9 +12,11 @@ public sealed class BuiltSamples : IAsyncLifetime
 
     private readonly TempDirectory _folder = new();
 
+    private string Packages => _folder.Combine("out/packages");
+
     public async ValueTask InitializeAsync()
     {
-        await RunAsync($"PackageVersion={Version}", Path.Combine(s_repository, "packaging/nuget.sh"), _folder.Combine("out/packages"));
+        await RunAsync("dotnet", "pack", s_repository, $"-p:PackageVersion={Version}", "-o", Packages, "-maxcpucount:1", "-v", "quiet");
         await RunAsync("cp", "-R", Path.Combine(s_repository, "samples"), _folder.Path);
         AddTheGuide();
         string cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();

@@ -38,7 +38,18 @@ public sealed class VersionTests : IDisposable
     {
         Git("tag", "v3.7.1+sharp.10");
         Assert.StartsWith("3.7.1+sharp.10\n", Version(), StringComparison.Ordinal);
-        Assert.Equal("3.7.1.10\n", Version("nuget"));
+    }
+
+    [Fact]
+    public void NuGetPackages_HaveTheNewestRelease_AsTheirFourthNumber()
+    {
+        Directory.CreateDirectory(_repository.Combine("packaging/nuget"));
+        string project = _repository.Combine("packaging/nuget/Packages.props");
+        File.Copy(Path.Combine(Packages.Sources, "nuget/Packages.props"), project);
+
+        ToolResult version = RealTool.Run("/usr/bin/env", ["dotnet", "msbuild", project, "-getProperty:PackageVersion"]);
+
+        Assert.Equal("3.7.1.9\n", version.Succeeded().Output);
     }
 
     [Fact]

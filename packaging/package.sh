@@ -312,7 +312,7 @@ archive() { tar --create --sort=name --format=gnu --owner=root:0 --group=root:0 
 add_bills() { find "$into" -maxdepth 1 -name "$1" | "$packaging/bom.sh" "$release" "${@:2}"; }
 
 describe_packages() {
-  local arch spec projects=(apps/{etcd,etcdctl,etcdutl,cfssl,cfssljson}/obj/project.assets.json)
+  local arch spec name projects=(apps/{etcd,etcdctl,etcdutl,cfssl,cfssljson}/obj/project.assets.json)
   add_bills 'etcd_*.deb' "${projects[@]}"
   add_bills 'etcd-*.rpm' "${projects[@]}"
   add_bills 'etcd-*.tar.gz' "${projects[@]}"
@@ -323,6 +323,7 @@ describe_packages() {
     spec=$(basename "$spec" .nuspec)
     add_bills "$spec.[0-9]*.nupkg" "src/$spec/obj/packages/project.assets.json"
   done
+  for name in "${programs[@]}"; do add_bills "Etcd.Tools.$name.[0-9]*.nupkg" "apps/$name/obj/packages/project.assets.json"; done
 }
 
 sign() {

@@ -34,6 +34,14 @@ public sealed class BuiltSamples : IAsyncLifetime
     internal RunningProgram Start(string sample, params string[] arguments) =>
         new("dotnet", [_folder.Combine($"samples/{sample}/bin/Debug/net10.0/{sample}.dll"), .. arguments]);
 
+    /// <summary>Installs a program as a .NET tool, and returns the path of its command.</summary>
+    internal async Task<string> InstallToolAsync(string name)
+    {
+        string tools = _folder.Combine("my tools");
+        await RunAsync("dotnet", "tool", "install", $"Etcd.Tools.{name}", "--tool-path", tools, "--source", Packages);
+        return Path.Combine(tools, name);
+    }
+
     private void AddTheGuide()
     {
         string guide = File.ReadAllText(Path.Combine(s_repository, "docs/start/dotnet.md")), solution = _folder.Combine("samples/samples.slnx");

@@ -17,6 +17,34 @@ public sealed class SampleTests(BuiltSamples samples) : IClassFixture<BuiltSampl
     }
 
     [Fact]
+    public async Task Tools_InstalledFromThePackages_ServeAPutAndAGet()
+    {
+        string etcd = await samples.InstallToolAsync("etcd"), etcdctl = await samples.InstallToolAsync("etcdctl");
+        string url = $"http://127.0.0.1:{Ports.Next()}";
+        using var folder = new TempDirectory();
+        using var server = new RunningProgram(
+            etcd, "--data-dir", folder.Combine("data"), "--listen-client-urls", url, "--advertise-client-urls", url,
+            "--listen-peer-urls", "http://127.0.0.1:0");
+        string[] flags = ["--endpoints", url, "--dial-timeout", "2m", "--command-timeout", "2m"];
+
+        using var put = new RunningProgram(etcdctl, [.. flags, "put", "hello", "world"]);
+        Assert.Equal("OK\n", await put.FinishAsync());
+        using var get = new RunningProgram(etcdctl, [.. flags, "get", "hello"]);
+        Assert.Equal("hello\nworld\n", await get.FinishAsync());
+    }
+
+    [Theory]
+    [InlineData("etcdutl", "version")]
+    [InlineData("cfssl", "version")]
+    [InlineData("cfssljson", "-version")]
+    public async Task Tool_InstalledFromItsPackage_PrintsItsVersion(string name, string argument)
+    {
+        using var program = new RunningProgram(await samples.InstallToolAsync(name), argument);
+
+        Assert.Contains("version: ", await program.FinishAsync(), StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
     public async Task IntegrationTest_Passes()
     {
         using RunningProgram program = samples.Start("integration-test", "-noColor");

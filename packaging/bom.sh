@@ -2,7 +2,8 @@
 # bom.sh RELEASE [SOURCE …]: for each package whose path is a line of the standard input, writes PACKAGE.cdx.json, as CycloneDX 1.6.
 #
 # Scanners see little in machine code, so the bill is read from the sources: the project.assets.json of each project in the package, and
-# the folder of an image's files, for the system's libraries. Nothing in it depends on the time or the place.
+# the folder of an image's files, for the system's libraries. A zip's sources are the .deps.json of its programs.
+# Nothing in a bill depends on the time or the place.
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -12,6 +13,11 @@ restored() {
   jq '(.targets[] | to_entries[] | select(.value.type == "package" and (.value.runtime // {} | keys | any(endswith(".dll")))) | .key | split("/")),
       (.project.frameworks[].downloadDependencies[]? | select(.name | test("App\\.Runtime")) | [.name, (.version | ltrimstr("[") | split(",")[0])])
     | {name: .[0], version: .[1], purl: "pkg:nuget/\(.[0])@\(.[1])"}' "$1"
+}
+
+published() {
+  jq '.libraries | to_entries[] | select(.value.type == "package" or .value.type == "runtimepack") | .key | ltrimstr("runtimepack.")
+    | split("/") | {name: .[0], version: .[1], purl: "pkg:nuget/\(.[0])@\(.[1])"}' "$1"
 }
 
 console_page() {
@@ -45,8 +51,8 @@ components() {
   local source
   for source in "$@"; do
     if [ ! -e "$source" ]; then echo "bom: $source is missing; ./dev package makes it" >&2; return 1; fi
-    if [ -d "$source" ]; then libraries "$source"; else restored "$source"; fi
-    case $source in apps/etcd/* | src/Etcd.Hosting/*) console_page ;; esac
+    if [ -d "$source" ]; then libraries "$source"; elif [[ $source == *.deps.json ]]; then published "$source"; else restored "$source"; fi
+    case $source in apps/etcd/* | src/Etcd.Hosting/* | */etcd.deps.json) console_page ;; esac
   done
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, an rpm, a tarball, an
 # image and the chart, or those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`. With a folder for each of several
-# architectures, each gets its packages, and one more image has them all.
+# architectures, each gets its packages, and one more image has them all. A folder from publish-desktop.sh becomes a zip.
 #
 # Each package gets a bill of materials. With SIGNING_KEY, the path of an ECDSA or RSA key in PEM, SHA256SUMS gets a signature.
 #
@@ -28,10 +28,12 @@ needed_glibc() { cat "$1"/* | grep -aoE 'GLIBC_2\.[0-9]+' | sort -uV | tail -n 1
 check_runtime() {
   local version named
   named=$(grep -ahoE '\.NET: ilc [0-9.]+' "$1"/* || true; "${emulator[@]}" "$1/etcd" --version || true)
-  for version in $(grep -oP '\.NET(: ilc)? \K[0-9.]+' <<<"$named"); do
-    printf '%s\n' $oldest_runtime "$version" | sort -CV ||
-      fail "the programs contain .NET $version, and packages need the fixes of $oldest_runtime: update the .NET SDK, and build them again"
-  done
+  for version in $(grep -oP '\.NET(: ilc)? \K[0-9.]+' <<<"$named"); do check_runtime_version "$version"; done
+}
+
+check_runtime_version() {
+  printf '%s\n' $oldest_runtime "$1" | sort -CV ||
+    fail "the programs contain .NET $1, and packages need the fixes of $oldest_runtime: update the .NET SDK, and build them again"
 }
 
 # fill FILE NAME=VALUE …: a template with @NAME@ filled in.
@@ -151,6 +153,24 @@ make_folder() {
 make_tarball() {
   make_folder "$work"
   archive "$work" "etcd-$release-$arch" | gzip -n >"$into/etcd-$release-$arch.tar.gz"
+}
+
+# make_zip PROGRAMS: for Windows or macOS, with the names that Go's etcd has for them.
+make_zip() {
+  local pack name program extension=
+  # As in osx-arm64/10.0.12.
+  pack=$(jq -er '.libraries | keys[] | capture("NETCore.App.Runtime.(?<pack>(win|osx)-.*)").pack' "$1/etcd.deps.json")
+  check_runtime_version "${pack#*/}"
+  name=etcd-$release-$(sed 's/^win/windows/; s/^osx/darwin/; s/x64/amd64/' <<<"${pack%/*}")
+  say "$name.zip"
+  cp -RT --no-preserve=mode "$1" "$work/$name"
+  if [[ $pack == win-* ]]; then extension=.exe; fi
+  for program in "${programs[@]}"; do chmod 755 "$work/$name/$program$extension"; done
+  install -m 0644 "$packaging/debian/copyright" "$work/$name/"
+  "$packaging/manual.sh" "$work/$name/manual"
+  find "$work/$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
+  (cd "$work" && find "$name" -type f | LC_ALL=C sort | TZ=UTC zip -qX -@ "$into/$name.zip")
+  add_bills "$name.zip" "$work/$name"/*.deps.json
 }
 
 # choose_libraries: sets "from" to the root directory that has the image's libraries; it is empty for this machine's own.
@@ -374,7 +394,9 @@ main() {
   mkdir -p "$2"; into=$(cd "$2" && pwd)
   rm -rf "$into"/etcd[_-]* "$into"/*-etcd-*.oci.tar "$into"/*.cdx.json "$into"/SHA256SUMS*
   if [ -d "$1" ]; then folders=("$1"); else IFS=: read -r -a folders <<<"$1"; fi
-  for folder in "${folders[@]}"; do make_packages "$folder" "${kinds[@]}"; done
+  for folder in "${folders[@]}"; do
+    if grep -qsE 'App.Runtime.(win|osx)-' "$folder/etcd.deps.json"; then make_zip "$folder"; else make_packages "$folder" "${kinds[@]}"; fi
+  done
   if [[ " ${kinds[*]} " == *" folder "* ]]; then return; fi
   if [ ${#architectures[@]} -gt 1 ]; then for variant in "${!manifests[@]}"; do make_multiarch_image; done; fi
   describe_packages

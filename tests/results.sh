@@ -19,6 +19,14 @@ count_results() {
 # has_run CLASS|TEST FOLDER: for the folder of a whole run.
 has_run() { elements_of test "$2"/*/results.xml | grep -vF 'result="NotRun"' | grep -E " (type|method)=\"([^\"]*[.+])?$1[\"+]" >/dev/null; }
 
+# explain_exit FOLDER FAILED
+explain_exit() {
+  case $(cat "$1/exit-code"):$2 in
+    124:*) echo "${1##*/} did not end; its log names the test that hangs" ;;
+    0:1) echo "${1##*/} ran no test; the chosen ones may need --system or --long" ;;
+  esac
+}
+
 # report_project FOLDER: fails if the project has failed.
 report_project() {
   local passed failed skipped seconds report
@@ -26,10 +34,7 @@ report_project() {
   # In one piece, because other projects report at the same time.
   report=$(
     if [ "$failed" -gt 0 ]; then cat "$1/log"; else grep -aF -A 1 '[SKIP]' "$1/log" || true; fi
-    case $(cat "$1/exit-code"):$failed in
-      124:*) echo "${1##*/} did not end; its log names the test that hangs" ;;
-      0:1) echo "${1##*/} ran no test; the chosen ones may need --system or --long" ;;
-    esac
+    explain_exit "$1" "$failed"
     printf '%-30s passed %4d, failed %d, skipped %d in %d s' "${1##*/}" "$passed" "$failed" "$skipped" "$seconds"
   )
   printf '%s\n' "$report" >&2

@@ -29,6 +29,8 @@ internal static class PackagedService
     /// <exception cref="JoinException">This user cannot set the service up, or it has been set up in another way.</exception>
     public static void Check(MemberFolder folder)
     {
+        if (!Os.IsLinux)
+            throw new JoinException("the etcd service exists only on Linux", WithoutService);
         if (!s_unitFolders.Any(static prefix => File.Exists($"{prefix}/systemd/system/etcd.service")))
             throw new JoinException("etcd.service is not installed", $"install the .deb, the RPM or the tarball; {WithoutService}");
         if (!Environment.IsPrivilegedProcess)

@@ -4,6 +4,7 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Foundation;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting;
 using Etcd.Offline;
 using Etcd.Server.Boot;
@@ -34,6 +35,8 @@ internal static class SetupCommand
         {
             run.Flags.Parse([.. arguments.Skip(1)]);
             run.RequireSimpleOrJson();
+            if (!Os.IsLinux && arguments[0] is "adopt" or "rehearse")
+                throw new BootException($"{command.Path} works only on Linux", "run it on the member's machine");
             if (!OpenSslLibrary.IsPresent)
                 throw new BootException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
             await command.ExecuteAsync(run);

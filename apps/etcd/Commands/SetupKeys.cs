@@ -3,6 +3,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Managed;
@@ -23,6 +24,8 @@ internal static class SetupKeys
     {
         if (FlagValues.ParseBool(settings.GetValueOrDefault(SharedSettings.SealKeys, "")) is not { } isOn)
             return ManagedFiles.Real;
+        if (isOn && !Os.IsLinux)
+            throw new BootException("--seal-keys works only on Linux", "set --seal-keys=false, or run the member on Linux");
         string key = settings.GetValueOrDefault(SharedSettings.Key, "");
         if (isOn && KeySources.OfProcess.WithoutRecoveryKeys(key).Trim().Length == 0)
             throw new BootException("--seal-keys needs the key that it seals with", "give the member an --encryption-key for daily use");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.Listening;
 
@@ -25,7 +26,8 @@ internal static class OptionRules
                 "clients need a certificate from --trusted-ca-file, which Go's etcd ignores beside --auto-tls; "
                 + "remove it if they have none"));
         }
-        return CheckTimes(options)
+        return CheckSystem(options)
+            ?? CheckTimes(options)
             ?? options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)
                 .Select(CheckBinding).FirstOrDefault(static r => r is not null)
             ?? CheckAdvertised(options)
@@ -65,6 +67,17 @@ internal static class OptionRules
         if (discovery.Ways + (options.InitialCluster.Length > 0 ? 1 : 0) > 1)
             return Refusal("multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         return (discovery.Token.Length > 0) == (discovery.Endpoints.Count > 0) ? null : Refusal("both --discovery-token and --discovery-endpoints must be set");
+    }
+
+    private static string? CheckSystem(ServerOptions options)
+    {
+        string? flag = Os.IsLinux ? null
+            : options.SocketReusePort ? "--socket-reuse-port"
+            : options.MemoryLock ? "--memory-mlock"
+            : options.SealsKeys == true ? "--seal-keys"
+            : options.Pod.IsOn ? "--statefulset"
+            : null;
+        return flag is null ? null : $"{flag} works only on Linux; remove it";
     }
 
     private static string? CheckTimes(ServerOptions options)

@@ -14,6 +14,9 @@ public static class ConsoleProgram
     public static async Task<int> RunAsync(string[] arguments, Func<IReadOnlyList<string>, Terminal, Interruption, Task<int>> run)
     {
         using var interruption = new Interruption { Signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM] };
+        // There, TLS copies private keys into files, which Ctrl-C must not leave behind.
+        if (!Os.IsLinux)
+            interruption.Listen();
         var terminal = new Terminal(
             StandardStream.OpenInput(), new ByteWriter(StandardStream.OpenOutput()), new ByteWriter(StandardStream.OpenError()), ReadEnvironment())
         {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Etcd.Foundation;
 
 namespace Etcd.Cli;
 
@@ -20,8 +21,8 @@ public sealed class Interruption : IDisposable
         set
         {
             _isHandled = value;
-            if (value && _registrations.Count == 0)
-                _registrations.AddRange(Signals.Select(signal => PosixSignalRegistration.Create(signal, context => context.Cancel = Raise())));
+            if (value)
+                Listen();
         }
     }
 
@@ -35,6 +36,20 @@ public sealed class Interruption : IDisposable
             return false;
         _source.Cancel();
         return true;
+    }
+
+    /// <summary>From here on, a signal that kills the program raises <see cref="ProcessEnd.Exiting"/> first.</summary>
+    internal void Listen()
+    {
+        if (_registrations.Count == 0)
+            _registrations.AddRange(Signals.Select(signal => PosixSignalRegistration.Create(signal, OnSignal)));
+
+        void OnSignal(PosixSignalContext context)
+        {
+            context.Cancel = Raise();
+            if (!context.Cancel)
+                ProcessEnd.RaiseExiting();
+        }
     }
 
     public void Dispose()

@@ -39,11 +39,14 @@ public static class ProcessEnd
         s_exit = new HardExit();
         s_deadlineMoved = new AutoResetEvent(initialState: false);
         ReadHeapLimit();
-        AppDomain.CurrentDomain.ProcessExit += static (_, _) => Exiting?.Invoke();
+        AppDomain.CurrentDomain.ProcessExit += static (_, _) => RaiseExiting();
         AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfOutOfMemory(thrown);
         // A thread that exists already: a process that is out of memory or threads cannot start one.
         new Thread(EndAtDeadline) { Name = "etcd-end", IsBackground = true }.Start();
     }
+
+    /// <summary>For a handler that lets its signal end the process.</summary>
+    public static void RaiseExiting() => Exiting?.Invoke();
 
     /// <summary>Call it after the limit of the heap has changed.</summary>
     public static void ReadHeapLimit() => s_fullHeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3;

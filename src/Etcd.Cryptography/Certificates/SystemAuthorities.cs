@@ -16,7 +16,7 @@ public static class SystemAuthorities
 
     private static readonly Lazy<CertificatePool> s_pool = new(Read);
 
-    /// <summary>Read once; <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name other places.</summary>
+    /// <summary>Read once; on Linux, <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name other places.</summary>
     public static CertificatePool Pool => s_pool.Value;
 
     /// <summary>Keeps .NET from parsing all authorities of the machine at its first handshake, which takes longer than the rest of a short program.
@@ -24,7 +24,7 @@ public static class SystemAuthorities
     /// <remarks>Call it first in <c>Main</c>: the C library's environment is not thread-safe.</remarks>
     public static void HideFromFramework()
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
             return;
         foreach (string name in (ReadOnlySpan<string>)["SSL_CERT_FILE", "SSL_CERT_DIR"])
             NativeEnvironment.Set(name, "/dev/null");
@@ -32,10 +32,11 @@ public static class SystemAuthorities
 
     private static CertificatePool Read()
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Os.IsLinux)
         {
-            using var store = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
-            return new CertificatePool(store.Certificates);
+            using var machine = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+            using var user = new X509Store(StoreName.Root, StoreLocation.CurrentUser, OpenFlags.ReadOnly);
+            return new CertificatePool(machine.Certificates.UnionBy(user.Certificates, static one => one.Thumbprint));
         }
         string? file = Environment.GetEnvironmentVariable("SSL_CERT_FILE"), folders = Environment.GetEnvironmentVariable("SSL_CERT_DIR");
         IEnumerable<string> bundle = (string.IsNullOrEmpty(file) ? s_files : [file]).Where(File.Exists).Take(1);

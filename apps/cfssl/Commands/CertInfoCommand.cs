@@ -25,7 +25,8 @@ internal sealed class CertInfoCommand : ICfsslCommand
         string[] names = [.. programPaths.Select(static path => Path.GetFileName(path))];
         if (names.Any(name => name.Contains(Name, StringComparison.Ordinal)))
             return !VersionCommand.IsMeant(arguments);
-        return !names.Contains("cfssl") && arguments is [['-', .. var flag], ..] && Flags.Contains(flag.TrimStart('-').Split('=')[0]);
+        return !names.Any(static name => name is "cfssl" or "cfssl.exe")
+            && arguments is [['-', .. var flag], ..] && Flags.Contains(flag.TrimStart('-').Split('=')[0]);
     }
 
     public async Task RunAsync(CommandContext context)

@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+
+namespace House;
+
+/// <summary>The product meets the operating system in one folder (docs/adr/0093-one-seam-for-the-system.md).</summary>
+public sealed class PlatformTests
+{
+    private const string Seam = "src/Etcd.Foundation/Platform/";
+    private const string Import = @"\[(Library|Dll)Import\b";
+
+    /// <summary>They bind OpenSSL, a PKCS#11 module or SQLite, and ask first whether that library is there.</summary>
+    private static readonly string[] s_bindings =
+    [
+        "apps/cfssl/Hsm/TokenSession.cs",
+        "apps/cfssl/Store/SystemSqlite.cs",
+        "src/Etcd.Cryptography/Aes256Gcm.cs",
+        "src/Etcd.Cryptography/Certificates/Ed25519Identity.cs",
+        "src/Etcd.Cryptography/Ed25519Key.cs",
+        "src/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
+        "src/Etcd.Cryptography/OpenSslLibrary.cs",
+        "src/Etcd.Encryption.Sources/Tokens/Cryptoki.cs",
+        "src/Etcd.Tls/OpenSsl/LibProvider.cs",
+        "src/Etcd.Tls/OpenSsl/LibSsl.cs",
+    ];
+
+    [Fact]
+    public void NativeCalls_OutsideTheSeam_GoOnlyToOptionalLibraries()
+    {
+        Assert.Equal(s_bindings, Sources($@"{Import}|\bNativeLibrary\.").Where(IsOutside));
+        Assert.DoesNotContain(Sources($@"{Import}\(""|\bSetRawSocketOption\b"), IsOutside);
+    }
+
+    [Fact]
+    public void TheSystemsName_OutsideTheSeam_IsAskedOnlyForItsCryptography() => Assert.Equal(
+        ["src/Etcd.Cryptography/SystemCryptography.cs"], Sources(@"\bOperatingSystem\.Is|\bIsOSPlatform\b").Where(IsOutside));
+
+    /// <summary>The analyzer CA1416 then rejects a caller that may run on another system.</summary>
+    [Fact]
+    public void Imports_NameTheirPlatforms()
+    {
+        Assert.Empty(Sources(Import).Except(Sources(@"\n\[(Uns|S)upportedOSPlatform\(")).Except(s_bindings));
+        Assert.Empty(Sources("CA1416"));
+    }
+
+    private static bool IsOutside(string path) => !path.StartsWith(Seam, StringComparison.Ordinal);
+
+    private static IEnumerable<string> Sources(string pattern) => Repository.Sources("src").Concat(Repository.Sources("apps"))
+        .Where(path => Regex.IsMatch(File.ReadAllText(path), pattern, RegexOptions.None, TimeSpan.FromMinutes(1)))
+        .Select(static path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/')).Order(StringComparer.Ordinal);
+}

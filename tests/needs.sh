@@ -33,6 +33,7 @@ ensure_peer() {
     traefik) ensure_from_conda "$1" 3.7.1 traefik ;;
     vault) ensure_from_conda "$1" 2.0.1 vault ;;
     azurite) ensure_from_npm "$1" 3.35.0 ;;
+    dotnet-windows) ensure_windows_runtime ;;
     npm-etcd3) ensure_node_client ;;
     *) fail "a test project needs @$1, which tests/needs.sh cannot install" ;;
   esac
@@ -69,6 +70,12 @@ ensure_from_npm() {
   mkdir -p ".peers/$1"
   npm install --prefix ".peers/$1" --ignore-scripts --no-audit --no-fund --silent "$1@$2" ||
     say "$1 could not be installed; tests with it will say so"
+}
+
+ensure_windows_runtime() {
+  if [ -d .peers/dotnet-windows ] || [ -n "${ETCD_NO_INSTALL:-}" ]; then return; fi
+  say "unpacking .NET for Windows in .peers/dotnet-windows"
+  tests/windows-runtime.sh .peers/dotnet-windows >&2 || say ".NET for Windows could not be fetched; tests with it will say so"
 }
 
 ensure_node_client() {

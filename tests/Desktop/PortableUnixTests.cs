@@ -1,0 +1,3 @@
+namespace Desktop;
+
+public sealed class PortableUnixTests(StandIn unix) : SystemTests(unix), IClassFixture<StandIn>;

@@ -1,0 +1,141 @@
+using System.Diagnostics;
+using Etcd.TestKit;
+using Etcd.TestKit.Processes;
+
+namespace Desktop;
+
+/// <summary>What must work at a developer's desk. Each stand-in inherits these tests.</summary>
+public abstract class SystemTests(StandIn system)
+{
+    private const int Keys = 60;
+
+    /// <summary>Together they make the database outgrow its map several times.</summary>
+    private static readonly string s_padding = new('x', 50_000);
+
+    protected StandIn Machine => system;
+
+    [Theory]
+    [InlineData("Foundation", "-namespace", "Etcd.Foundation.Tests.Files")]
+    [InlineData("Bolt")]
+    [InlineData("Wal")]
+    [InlineData("Store", "-namespace", "Etcd.Store.Tests.Backend")]
+    public void StorageTests_Pass(string project, params string[] filter)
+    {
+        ToolResult result = system.Run(TestProgram(project), ["-noColor", "-trait-", "Tier=System", .. filter]);
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        Assert.Matches(@"Total: [1-9]\d+, Errors: 0, Failed: 0", result.Output);
+    }
+
+    [Fact]
+    public void FirstExample_OfTheGuide_PrintsItsValue()
+    {
+        string folder = system.NewFolder(), guide = File.ReadAllText(Path.Combine(Golden.Root, "../../docs/start/dotnet.md"));
+        File.WriteAllText(Path.Combine(folder, "Program.cs"), guide.Split("```csharp")[1].Split("```")[0]);
+        File.WriteAllText(Path.Combine(folder, "example.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+              <ItemGroup><Reference Include="{Path.GetDirectoryName(TestProgram("Testing"))}/*.dll" /></ItemGroup>
+            </Project>
+            """);
+        string[] build = ["build", "-o", "out", "--disable-build-servers", "-p:RunAnalyzers=false"];
+        RealTool.Run("dotnet", build, directory: folder, limit: Wait.Limit).Succeeded();
+
+        Assert.Equal("b", system.Run(Path.Combine(folder, "out/example")).Succeeded().Output.Trim());
+    }
+
+    [Fact]
+    public async Task ThreeMembers_KeepTheirData_ThroughAKillADefragmentationAndARestore_AndGoOpensIt()
+    {
+        using DesktopMember a = new(system, "a"), b = new(system, "b"), c = new(system, "c"), restored = new(system);
+        string[] flags = [$"--initial-cluster=a={a.PeerUrl},b={b.PeerUrl},c={c.PeerUrl}", "--max-cluster-version=3.5"];
+        Array.ForEach([a, b, c], member => member.Start(flags));
+        await WriteAsync(c, "old");
+        c.Kill();
+        await WriteAsync(a, "new");
+        c.Start(flags);
+        await RequireAsync(c, "new");
+
+        Tool("etcdctl", $"--endpoints={c.Url}", "--dial-timeout=3m", "--command-timeout=3m", "defrag");
+        await RequireAsync(c, "new");
+        string snapshot = system.PathFor(c.Data + ".db");
+        Tool("etcdctl", $"--endpoints={c.Url}", "--dial-timeout=3m", "snapshot", "save", snapshot);
+        Array.ForEach([a, b, c], static member => member.Kill());
+        Tool("etcdutl", "snapshot", "restore", snapshot, $"--data-dir={system.PathFor(restored.Data)}");
+        restored.Start("--max-cluster-version=3.5");
+        await RequireAsync(restored, "new");
+        await restored.PressControlCAsync();
+        Assert.Contains("received signal; shutting down", restored.Log, StringComparison.Ordinal);
+        Tool("etcdutl", "defrag", $"--data-dir={system.PathFor(restored.Data)}");
+
+        Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(restored.Database) & (UnixFileMode.GroupRead | UnixFileMode.OtherRead));
+        string log = restored.Data + ".go.log";
+        string[] ofGo = [.. restored.UrlFlags, $"--data-dir={restored.Data}", $"--log-outputs={log}"];
+        using var go = new Daemon(Process.Start(OurProgram.StartInfo(RealTool.RequireEtcd35("etcd"), ofGo))!, log);
+        await RequireAsync(restored, "new");
+    }
+
+    [Fact]
+    public async Task Recover_ReplacesTheMembersFolder()
+    {
+        using var member = new DesktopMember(system);
+        member.Start();
+        await WriteAsync(member, "kept");
+        member.Kill();
+
+        Tool("etcdutl", "recover", "--yes", $"--data-dir={system.PathFor(member.Data)}", $"--initial-advertise-peer-urls={member.PeerUrl}");
+        member.Start();
+
+        Assert.Single(Directory.GetDirectories(member.Data, "member.before-restore-*"));
+        await RequireAsync(member, "kept");
+    }
+
+    [Fact]
+    public async Task SecondServer_OnTheSameDirectory_IsRejected()
+    {
+        using DesktopMember first = new(system), second = new(system) { Data = first.Data };
+        first.Start();
+        await WriteAsync(first, "kept");
+
+        second.Start();
+        await second.WaitForExitAsync();
+
+        Assert.Contains("another etcd process uses this data directory", second.Log, StringComparison.Ordinal);
+        Assert.Contains("run production servers on Linux", first.Log, StringComparison.Ordinal);
+        await RequireAsync(first, "kept");
+    }
+
+    [Theory]
+    [InlineData("--socket-reuse-port")]
+    [InlineData("--memory-mlock")]
+    [InlineData("--seal-keys")]
+    [InlineData("rehearse")]
+    public void WhatNeedsLinux_IsRejectedByName(string argument)
+    {
+        ToolResult result = system.Run(OurProgram.Jit("etcd"), argument);
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Contains($"{argument} works only on Linux", result.Error, StringComparison.Ordinal);
+    }
+
+    private protected static async Task WriteAsync(DesktopMember member, string value)
+    {
+        for (int key = 0; key < Keys; key++)
+            await member.CallAsync((client, token) => client.Kv.PutAsync($"k{key}", value + s_padding, cancellationToken: token));
+    }
+
+    private protected static async Task RequireAsync(DesktopMember member, string value)
+    {
+        for (int key = 0; key < Keys; key++)
+            Assert.Equal(value + s_padding, await member.CallAsync((client, token) => client.Kv.GetStringAsync($"k{key}", token)));
+    }
+
+    private static string TestProgram(string project)
+    {
+        var framework = new DirectoryInfo(AppContext.BaseDirectory);
+        string name = $"Etcd.{project}.Tests";
+        return Path.GetFullPath(Path.Combine(Golden.Root, "..", name, "bin", framework.Parent!.Name, framework.Name, name));
+    }
+
+    private void Tool(string name, params string[] arguments) => system.Run(OurProgram.Jit(name), arguments).Succeeded();
+}

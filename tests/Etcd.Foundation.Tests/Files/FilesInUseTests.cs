@@ -1,0 +1,74 @@
+using Etcd.Foundation.Files;
+using Etcd.TestKit;
+
+namespace Etcd.Foundation.Tests.Files;
+
+/// <summary>What Unix does with open files by itself, and the seam must do on Windows.</summary>
+public sealed unsafe class FilesInUseTests : IDisposable
+{
+    private static readonly RealFileSystem s_files = RealFileSystem.Instance;
+    private readonly TempDirectory _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Rename_OverAMappedAndLockedFile_ReplacesIt_AndTheReaderKeepsTheOldBytes()
+    {
+        using (IFile old = Create("db", 1))
+        using (IFileMapping map = old.Map(1))
+        {
+            Assert.True(old.TryLock(FileLockKind.FlockExclusive));
+            using IFile fresh = Create("new", 2);
+
+            s_files.Rename(fresh.Path, old.Path);
+
+            Assert.Equal(1, *map.Pointer);
+            Assert.Equal(["db"], s_files.List(_folder.Path));
+        }
+        Assert.Equal([2], File.ReadAllBytes(Assert.Single(Directory.GetFiles(_folder.Path))));
+    }
+
+    [Fact]
+    public void Rename_OfAMissingFile_LeavesTheOpenTarget()
+    {
+        using IFile old = Create("db", 1);
+
+        Assert.Throws<FileNotFoundException>(() => s_files.Rename(_folder.Combine("new"), old.Path));
+
+        Assert.Equal([old.Path], Directory.GetFiles(_folder.Path));
+    }
+
+    [Fact]
+    public void Delete_OfAMappedFile_FreesItsNameAtOnce()
+    {
+        using IFile old = Create("db", 1);
+        using IFileMapping map = old.Map(1);
+
+        s_files.DeleteFile(old.Path);
+
+        Assert.Empty(s_files.List(_folder.Path));
+        using IFile again = Create("db", 2);
+        Assert.Equal(1, *map.Pointer);
+    }
+
+    [Theory]
+    [InlineData(FileLockKind.FlockExclusive)]
+    [InlineData(FileLockKind.OpenFileDescription)]
+    public void Lock_KeepsNoReaderOut_AndMayBeTakenAgain(FileLockKind kind)
+    {
+        using IFile file = Create("db", 1);
+        Assert.True(file.TryLock(kind) && file.TryLock(kind));
+
+        using IFile reader = s_files.OpenFile(file.Path, FileOpenMode.Read);
+
+        Assert.Equal(1, reader.Read(0, new byte[2]));
+        reader.Sync();
+    }
+
+    private IFile Create(string name, byte content)
+    {
+        IFile file = s_files.OpenFile(_folder.Combine(name), FileOpenMode.CreateNew);
+        file.Write(0, [content]);
+        return file;
+    }
+}

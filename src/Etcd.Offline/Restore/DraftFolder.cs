@@ -77,7 +77,7 @@ internal sealed class DraftFolder : IDisposable
         {
             throw new OfflineException($"mkdir {path}: {refusal.Message}", "choose another --data-dir, or run this as the user that owns the place", refusal);
         }
-        if (!path.StartsWith(Member + "/", StringComparison.Ordinal))
+        if (!path.StartsWith(Member + Path.DirectorySeparatorChar, StringComparison.Ordinal))
             _made.Add(path);
     }
 }

@@ -46,5 +46,7 @@ public static class LogSetup
     }
 
     /// <summary>Without a buffer, which would keep a rejected line and write it again before every later one.</summary>
-    internal static FileStream OpenFile(string path) => new(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+    /// <remarks>Rotation renames the open file, for which Windows needs <see cref="FileShare.Delete"/>.</remarks>
+    internal static FileStream OpenFile(string path) =>
+        new(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
 }

@@ -57,6 +57,7 @@ internal sealed class RotatingFile : SequentialStream
         {
             File.Move(_path, aside, overwrite: true);
             next = CreateLike(aside, _path, FileOpenMode.OpenOrCreate);
+            _file.Dispose(); // Windows would keep others from reading and deleting it.
             if (_rotation.Compress)
                 Compress(aside);
             RemoveOld(now);

@@ -14,7 +14,7 @@ internal sealed record ArchiveUrl(Cloud? Cloud, string Bucket, string Path)
     public static ArchiveUrl Parse(string url)
     {
         // Secret keys contain slashes, so the @ is looked for in the whole URL, and not only in its host.
-        bool isLocal = url.StartsWith(FileScheme + "/", StringComparison.Ordinal) || url.StartsWith('/');
+        bool isLocal = IsAbsolute(url.StartsWith(FileScheme, StringComparison.Ordinal) ? url[FileScheme.Length..] : url);
         Cloud meant = Cloud.MeantBy(url);
         if (!isLocal && url.Contains('@', StringComparison.Ordinal))
             throw Malformed("the archive's URL contains a user name or password", $"write {meant.Form}, and set {meant.LoginVariables}");
@@ -32,10 +32,13 @@ internal sealed record ArchiveUrl(Cloud? Cloud, string Bucket, string Path)
             : Forms);
     }
 
+    /// <summary>On Windows, a drive or a network share may follow the scheme directly, as in <c>file://C:\backups</c>.</summary>
+    private static bool IsAbsolute(string path) => path.StartsWith('/') || System.IO.Path.IsPathFullyQualified(path);
+
     private static ArchiveUrl ParseFolder(string url)
     {
         string path = Uri.UnescapeDataString(url[FileScheme.Length..]);
-        if (!path.StartsWith('/') || path.Any(char.IsControl))
+        if (!IsAbsolute(path) || path.Any(char.IsControl))
             throw Malformed($"{url} does not name an absolute path", "write three slashes, as in file:///var/backups/etcd");
         string full = System.IO.Path.GetFullPath(!Os.IsUnix && path is [_, _, ':', ..] ? path[1..] : path);
         return new ArchiveUrl(null, "", System.IO.Path.TrimEndingDirectorySeparator(full));

@@ -11,7 +11,14 @@ public sealed class ArchiveUrlTests
     [InlineData("azblob://backups/prod/etcd", "backups", "prod/etcd/")]
     [InlineData("gs://my_backups.example.com", "my_backups.example.com", "")]
     public void Parse_ValidUrl_GivesBucketAndPath(string url, string bucket, string path) =>
-        Assert.Equal((bucket, path), (ArchiveUrl.Parse(url).Bucket, ArchiveUrl.Parse(url).Path));
+        Assert.Equal((bucket, bucket == "" ? Path.GetFullPath(path) : path), (ArchiveUrl.Parse(url).Bucket, ArchiveUrl.Parse(url).Path));
+
+    [Fact]
+    public void Parse_FolderOfThisSystem_IsAcceptedAsAPathAndAsAUri()
+    {
+        string folder = Path.GetFullPath("/backups/a b@c");
+        Assert.All(["file://" + folder, new Uri(folder).AbsoluteUri], url => Assert.Equal(folder, ArchiveUrl.Parse(url).Path));
+    }
 
     [Theory]
     [InlineData("", "file:///absolute/path")]

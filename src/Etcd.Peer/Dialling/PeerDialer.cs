@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 using Etcd.Networking.Dialling;
 using Etcd.Networking.Polling;
 using Etcd.Server.Peers;
@@ -111,7 +112,14 @@ internal sealed class PeerDialer : IDisposable
         int probes = Math.Clamp((int)_options.ReadTimeout.TotalSeconds, FewestProbes, MostProbes);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 1);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
+        }
+        catch (SocketException) when (!Os.IsUnix)
+        {
+            // Older versions of Windows, and Wine, have a fixed number of probes.
+        }
     }
 
     /// <summary>Whether TLS begins on this very connection; one to a proxy is a tunnel first.</summary>

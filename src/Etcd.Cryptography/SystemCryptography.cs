@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Cryptography;
 
@@ -14,10 +15,11 @@ public sealed record SystemCryptography(string Name)
 
     public static SystemCryptography MacOS { get; } = new("macOS") { ChoosesCipherSuites = true, KeyStorage = TlsKeyStorage.Keychain };
 
+    /// <summary>With <see cref="Os.PortableVariable"/>, Linux has the limits of macOS.</summary>
     public static SystemCryptography Current { get; } =
-        OperatingSystem.IsLinux() ? Linux
+        Os.IsLinux ? Linux
         : OperatingSystem.IsWindows() ? Windows(Environment.OSVersion.Version.Build)
-        : OperatingSystem.IsMacOS() ? MacOS
+        : OperatingSystem.IsMacOS() || OperatingSystem.IsLinux() ? MacOS
         : new("this system");
 
     /// <summary>Ed25519, and listeners that send alerts, need OpenSSL. <see cref="OpenSslLibrary"/> says whether it is installed.</summary>

@@ -6,6 +6,9 @@ namespace Etcd.Networking.Polling;
 /// <summary>Waits with .NET's own means, on systems without epoll. Everything continues in the thread pool.</summary>
 internal sealed class RuntimeSocket(Socket socket) : ConnectedSocket(socket)
 {
+    /// <summary>For one send. On Windows, .NET passes on any number, and Wine rejects more than 1,024.</summary>
+    private const int MostPieces = 64;
+
     private readonly Arrival _arrival = new();
 
     public override ValueTask<SocketError> WaitForBytesAsync() => _arrival.WaitAsync(Socket);
@@ -19,7 +22,7 @@ internal sealed class RuntimeSocket(Socket socket) : ConnectedSocket(socket)
     public override async ValueTask SendAsync(List<ArraySegment<byte>> pieces)
     {
         while (pieces.Count > 0)
-            Pieces.Skip(pieces, await Socket.SendAsync(pieces).ConfigureAwait(false));
+            Pieces.Skip(pieces, await Socket.SendAsync(pieces.Count > MostPieces ? pieces[..MostPieces] : pieces).ConfigureAwait(false));
     }
 
     public override void Dispose()

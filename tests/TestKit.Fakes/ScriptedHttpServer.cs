@@ -8,6 +8,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Web;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.TestKit.Fakes;
 
@@ -40,7 +41,7 @@ public sealed class ScriptedHttpServer : IDisposable
 
     public ScriptedHttpServer(Func<Request, string> respond, X509Certificate2? certificate = null)
     {
-        (_respond, _certificate) = (respond, certificate);
+        (_respond, _certificate) = (respond, certificate is null ? null : TlsKeys.Shared.Prepare(new(certificate)));
         _listener.Start();
         _ = Task.Run(async () =>
         {

@@ -7,7 +7,10 @@ public sealed class TempDirectory : IDisposable
 
     public string Path { get; }
 
-    public string Combine(string name) => System.IO.Path.Combine(Path, name);
+    /// <summary>Replaces each slash with this system's separator.</summary>
+    public static string Native(string path) => path.Replace('/', System.IO.Path.DirectorySeparatorChar);
+
+    public string Combine(string name) => System.IO.Path.Combine(Path, Native(name));
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Revocation;
 
@@ -121,4 +123,7 @@ public sealed class TestPki : IDisposable
 public sealed record TestPair(string Cert, string Key, string Serial)
 {
     public X509Certificate2 Load() => X509Certificate2.CreateFromPemFile(Cert, Key);
+
+    public SslStreamCertificateContext LoadForTls() =>
+        SslStreamCertificateContext.Create(TlsKeys.Shared.Prepare(Load()), null, offline: true);
 }

@@ -54,7 +54,8 @@ public sealed class CorruptedDatabaseTests
     [InlineData(100, "invalid database")] // Found to be garbage before its length matters.
     public void Open_FileOfGarbageThatIsTooShort_IsRefused(int bytes, string fault)
     {
-        CrashDisk disk = GoldenDatabaseTests.DiskWith([.. Enumerable.Repeat((byte)0x5A, 20_000 + bytes)]);
+        int length = (20_000 * (Environment.SystemPageSize / 4096)) + bytes;
+        CrashDisk disk = GoldenDatabaseTests.DiskWith([.. Enumerable.Repeat((byte)0x5A, length)]);
         CorruptException e = Assert.Throws<CorruptException>(() => BoltDatabase.Open(disk, "/db", GoldenDatabaseTests.SmallMap));
         Assert.StartsWith(fault, e.Reason, StringComparison.Ordinal);
     }

@@ -94,6 +94,7 @@ public sealed class FileFormatTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "a map that is longer than its file")]
     public void FileLength_GrowsAsEtcdsDoes()
     {
         using var folder = new TempDirectory();
@@ -103,16 +104,15 @@ public sealed class FileFormatTests
             Assert.Equal(5 * database.PageSizeBytes, database.SizeBytes);
             Assert.Equal((6 * database.PageSizeBytes) + (16 << 20), new FileInfo(folder.Combine("large")).Length);
         }
-        using (BoltDatabase database = BoltDatabase.Open(RealFileSystem.Instance, folder.Combine("small"), new BoltOptions { InitialMapBytes = 0 }))
+        var small = new BoltOptions { InitialMapBytes = 0, PageSizeBytes = 4096 };
+        using (BoltDatabase database = BoltDatabase.Open(RealFileSystem.Instance, folder.Combine("small"), small))
         {
             Fill(database, 1, 10, 0.9);
             Assert.Equal(32 * 1024, new FileInfo(folder.Combine("small")).Length); // The smallest map.
             Fill(database, 1000, 100, 0.9);
             Assert.Equal(256 * 1024, new FileInfo(folder.Combine("small")).Length);
         }
-        Assert.Equal(
-            UnixFileMode.UserRead | UnixFileMode.UserWrite,
-            OperatingSystem.IsWindows() ? UnixFileMode.UserRead | UnixFileMode.UserWrite : File.GetUnixFileMode(folder.Combine("small")));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(folder.Combine("small")));
     }
 
     [Fact]

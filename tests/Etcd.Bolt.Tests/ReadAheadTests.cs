@@ -7,7 +7,7 @@ public sealed class ReadAheadTests
 {
     private const int Values = 1000, ValueBytes = 15_000, FileBytes = Values * ValueBytes;
 
-    private static readonly BoltOptions s_options = new() { NoFreelistSync = true, ChecksumPath = "/sums" };
+    private static readonly BoltOptions s_options = new() { NoFreelistSync = true, ChecksumPath = "/sums", PageSizeBytes = 4096 };
 
     private readonly CrashDisk _disk = new(1);
     private readonly List<(long Offset, long Length)> _asked = [];

@@ -11,9 +11,9 @@ public sealed class HeapWatchdogTests
     private delegate void Exit(int status);
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "timers on processor time")]
     public void Process_ThatComputesWithoutFeedingIt_IsEnded()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "needs timers on processor time");
         HeapWatchdog watchdog = HeapWatchdog.TryCreate(Marshal.GetFunctionPointerForDelegate(s_exit), exitStatus: 7, leastSeconds: 0)!;
         GC.KeepAlive(new byte[1 << 20]); // Progress, whatever the collector has done meanwhile.
         watchdog.Feed();

@@ -10,7 +10,9 @@ namespace Etcd.Wal.Tests;
 /// <summary>The damaged directories of tests/Golden/corrupted: we answer as the real servers did, but for one deliberate difference.</summary>
 public sealed class GoldenDamageTests
 {
-    private const string LogDirectory = "/member/wal", SnapDirectory = "/member/snap";
+    private const string SnapDirectory = "/member/snap";
+
+    private static string LogDirectory => SmallLog.Directory;
 
     private static readonly JsonNode s_variants = JsonNode.Parse(File.ReadAllText(Path.Combine(Golden.Root, "corrupted", "corrupted.json")))!;
 

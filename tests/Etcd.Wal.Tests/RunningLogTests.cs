@@ -55,7 +55,7 @@ public sealed class RunningLogTests : IDisposable
             Save(term: 2, commit: index, index);
         using RunningLog? open = Open(after: 0);
 
-        File.Delete(WalReader.Segments(RealFileSystem.Instance, _folder.Combine("wal"))[0]);
+        RealFileSystem.Instance.DeleteFile(WalReader.Segments(RealFileSystem.Instance, _folder.Combine("wal"))[0]);
 
         Assert.Equal((20, null), (open!.Read().Count(), Read(after: 0)));
     }

@@ -9,7 +9,7 @@ namespace Etcd.Wal.Tests;
 /// <summary>A log of a few hundred bytes on a disk in memory, and ways to look at it from outside.</summary>
 internal static class SmallLog
 {
-    public const string Directory = "/member/wal";
+    public static readonly string Directory = Path.GetFullPath("/member/wal");
 
     public static readonly MemberMetadata Metadata = new(0x464455e9d97805fc, 0xdd69fe57111c5da6);
 

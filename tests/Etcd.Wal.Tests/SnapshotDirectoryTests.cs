@@ -23,7 +23,7 @@ public sealed class SnapshotDirectoryTests
     [Fact]
     public void Save_Snapshot_NamedByTermAndIndexAndDurable()
     {
-        Assert.Equal($"{Folder}/0000000000000002-000000000000001f.snap", _snapshots.Save(Sample(31, 2)));
+        Assert.Equal(Path.Combine(Folder, "0000000000000002-000000000000001f.snap"), _snapshots.Save(Sample(31, 2)));
         CrashDisk after = _disk.AfterPowerCut(seed: 1, UnsyncedFates.Dropped);
         SnapshotLoad load = new SnapshotDirectory(after, Folder).LoadNewest(valid: null);
         Assert.Equal(Sample(31, 2).Metadata, load.Snapshot!.Metadata);
@@ -53,7 +53,7 @@ public sealed class SnapshotDirectoryTests
     public void LoadNewest_UnreadableFile_SetAsideAndNextTried(string hex, string error)
     {
         _snapshots.Save(Sample(5, 1));
-        string bad = $"{Folder}/0000000000000009-0000000000000009.snap";
+        string bad = Path.Combine(Folder, "0000000000000009-0000000000000009.snap");
         _disk.Install(bad, Convert.FromHexString(hex));
         SnapshotLoad load = _snapshots.LoadNewest(valid: null);
         Assert.Equal(5ul, load.Snapshot!.Metadata.Index);
@@ -108,7 +108,7 @@ public sealed class SnapshotDirectoryTests
             incoming.Write("data"u8);
             incoming.Write("base"u8);
             Assert.Equal(8, incoming.Length);
-            Assert.Equal($"{Folder}/000000000000002a.snap.db", incoming.Complete(42));
+            Assert.Equal(Path.Combine(Folder, "000000000000002a.snap.db"), incoming.Complete(42));
         }
         Assert.Equal("database"u8, _disk.AfterPowerCut(seed: 2, UnsyncedFates.Dropped).ReadAllBytes(_snapshots.DatabasePath(42)));
     }
@@ -142,7 +142,7 @@ public sealed class SnapshotDirectoryTests
     {
         Receive("a"u8, index: 9);
         Receive("b"u8, index: 10);
-        _disk.Install($"{Folder}/odd.snap.db", [1]);
+        _disk.Install(Path.Combine(Folder, "odd.snap.db"), [1]);
         Assert.Equal([_snapshots.DatabasePath(9)], _snapshots.ReleaseDatabases(10));
         Assert.True(_disk.FileExists(_snapshots.DatabasePath(10)));
     }
@@ -152,7 +152,7 @@ public sealed class SnapshotDirectoryTests
     {
         foreach (string name in (string[])["tmp123", "db.tmp.456", "db", "x.snap.broken"])
             _disk.Install($"{Folder}/{name}", [1]);
-        Assert.Equal([$"{Folder}/db.tmp.456", $"{Folder}/tmp123"], _snapshots.RemoveLeftovers());
+        Assert.Equal([Path.Combine(Folder, "db.tmp.456"), Path.Combine(Folder, "tmp123")], _snapshots.RemoveLeftovers());
         Assert.Equal(["db", "x.snap.broken"], _disk.List(Folder));
     }
 

@@ -11,6 +11,8 @@ public sealed class Aes256GcmTests
     [InlineData(false)]
     public void AnyMessage_IsTheFrameworks_AndAnyChangeIsRejected(bool callsOpenSsl)
     {
+        if (callsOpenSsl)
+            OsKind.Linux.Require("OpenSSL");
         var random = new Random(1);
         byte[] key = Bytes(Aes256Gcm.KeyBytes);
         using var ours = new Aes256Gcm(key, callsOpenSsl);

@@ -8,6 +8,7 @@ namespace Etcd.Foundation.Tests.Diagnostics;
 public sealed class WorkingThreadsTests
 {
     [Fact]
+    [OnlyOn(OsKind.Linux, "/proc")]
     public void Read_ThreadThatWaitsForAPipe_IsThereWithTheCallAndThePipe()
     {
         using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);

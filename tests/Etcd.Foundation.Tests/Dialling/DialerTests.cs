@@ -11,6 +11,7 @@ public sealed class DialerTests
     private static readonly IPAddress s_first = IPAddress.Parse("127.0.0.2"), s_second = IPAddress.Parse("127.0.0.3");
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Connect_FirstAddressSwallowsPackets_TakesTheSecondSoon()
     {
         using Socket good = Listen(s_second, 0);
@@ -25,6 +26,7 @@ public sealed class DialerTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Connect_FirstAddressRefuses_TakesTheNextAtOnce()
     {
         using Socket good = Listen(s_second, 0);
@@ -35,6 +37,7 @@ public sealed class DialerTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Connect_OneSilentOneRefusing_SaysRefused()
     {
         using Socket taken = Bind(s_second, 0); // Bound, but nobody listens.
@@ -49,6 +52,7 @@ public sealed class DialerTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Connect_CallerGivesUp_IsCancelledNotTimedOut()
     {
         using Socket held = Listen(s_second, 0);
@@ -66,6 +70,7 @@ public sealed class DialerTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Connect_FromALocalAddress_TakesItsFamilyOnly()
     {
         using Socket good = Listen(s_second, 0);

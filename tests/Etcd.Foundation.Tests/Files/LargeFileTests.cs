@@ -47,6 +47,7 @@ public sealed partial class LargeFileTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "control of the page cache")]
     public unsafe void PrefetchOnce_OverALongFile_LeavesTheCacheAsItWas()
     {
         const int Bytes = 128 * Megabyte, HotOffset = 8 * Megabyte;
@@ -71,6 +72,7 @@ public sealed partial class LargeFileTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "control of the page cache")]
     public void PrefetchOnce_OverACachedFile_EvictsNothing()
     {
         const int Bytes = 96 * Megabyte;

@@ -49,6 +49,7 @@ public sealed class ConnectedSocketTests : IDisposable
     }
 
     [Theory]
+    [OnlyOn(OsKind.Unix, "a single send that waits for the reader")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Dispose_WhileBothSidesWait_EndsBothWaits(bool polls)
@@ -96,6 +97,7 @@ public sealed class ConnectedSocketTests : IDisposable
 
     // As when the disks of the log and the database hang, and those of snapshots and reads, too.
     [Fact]
+    [OnlyOn(OsKind.Linux, "epoll")]
     public async Task Readers_BlockEveryThreadThatTheyGet_OtherSocketsAreStillRead()
     {
         using var mayEnd = new ManualResetEventSlim();
@@ -128,6 +130,7 @@ public sealed class ConnectedSocketTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "a bound port that rejects connections")]
     public async Task Connect_NobodyListens_IsRefused()
     {
         using var reserved = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -139,6 +142,7 @@ public sealed class ConnectedSocketTests : IDisposable
 
     // A listener whose queue is full drops further attempts without a response.
     [Fact]
+    [OnlyOn(OsKind.Linux, "a backlog of 0 that drops connections")]
     public async Task Connect_NobodyResponds_TimesOut()
     {
         using var full = new TcpListener(IPAddress.Loopback, 0);

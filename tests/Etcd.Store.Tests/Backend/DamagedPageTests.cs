@@ -82,6 +82,7 @@ public sealed class DamagedPageTests
 
     private static void Fill(StoreFixture store, int valueBytes)
     {
+        valueBytes *= store.Backend.PageSizeBytes / 4096; // The same number of pages on each machine.
         for (int put = 0; put < Puts; put++)
             store.Put("key", new string('v', valueBytes));
         store.Backend.CommitNow();

@@ -219,7 +219,7 @@ public sealed class FileCleaningTests : IDisposable
     public void Rewrite_OfFewSmallValuesBeforeLargeOnes_LeavesNoFreeSpace()
     {
         for (int i = 0; i < 8; i++)
-            _store.Put($"large/{i}", new string('L', 100_000));
+            _store.Put($"large/{i}", new string('L', 100_000 * (Backend.PageSizeBytes / 4096)));
         Compact();
         Backend.Defragment();
         Assert.InRange(Backend.SizeBytes, 0, Backend.Records().Sum(static record => record.Length) * 1.15);

@@ -66,10 +66,8 @@ public class RequestValidationTests
     [Fact]
     public void Txn_NestedWithoutEnd_IsRefused()
     {
-        var txn = new TxnRequest { Success = { Get("a") } };
-        for (int depth = 0; depth < 3000; depth++)
-            txn = new TxnRequest { Success = { new RequestOp { RequestTxn = txn } } };
-        Assert.Equal(EtcdError.TooManyOps, RequestValidation.Txn(txn.ToByteArray(), 1_000_000));
+        byte[] request = Nest(new TxnRequest { Success = { Get("a") } }.ToByteArray(), depth: 3000);
+        Assert.Equal(EtcdError.TooManyOps, RequestValidation.Txn(request, 1_000_000));
     }
 
     [Fact]
@@ -122,21 +120,28 @@ public class RequestValidationTests
     [Fact]
     public void Transaction_NestedAsDeeplyAsARequestAllows_OverflowsNoStack()
     {
-        const int SuccessField = 2, NestedField = 4;
-        byte[] buffer = new byte[1_500_000];
-        int start = buffer.Length;
-        for (int level = 0; level < 300_000; level++)
-        {
-            (int field, int bytes) = (level % 2 == 0 ? NestedField : SuccessField, buffer.Length - start);
-            start -= WireWriter.BytesFieldSize(field, bytes) - bytes;
-            new WireWriter(buffer.AsSpan(start)).WriteLength(field, bytes);
-        }
-        byte[] request = buffer[start..];
+        byte[] request = Nest([], depth: 150_000);
 
         Assert.False(RequestValidation.IsReadOnly(request));
         Assert.False(RequestValidation.IsSerializable(request));
         Assert.Equal(EtcdError.TooManyOps, RequestValidation.Txn(request, int.MaxValue));
         Assert.Throws<WireFormatException>(() => RequestCost.Txn(request));
+    }
+
+    /// <summary>Protobuf's own writer is recursive, and overflows the small stacks of Windows and macOS.</summary>
+    private static byte[] Nest(byte[] txn, int depth)
+    {
+        const int SuccessField = 2, NestedField = 4;
+        byte[] buffer = new byte[1_500_000];
+        int start = buffer.Length - txn.Length;
+        txn.CopyTo(buffer, start);
+        for (int level = 0; level < 2 * depth; level++)
+        {
+            (int field, int bytes) = (level % 2 == 0 ? NestedField : SuccessField, buffer.Length - start);
+            start -= WireWriter.BytesFieldSize(field, bytes) - bytes;
+            new WireWriter(buffer.AsSpan(start)).WriteLength(field, bytes);
+        }
+        return buffer[start..];
     }
 
     private static RequestOp Get(string key) => new() { RequestRange = new RangeRequest { Key = Key(key) } };

@@ -19,6 +19,7 @@ using static Etcd.Api.Tests.Support.Requests;
 namespace Etcd.Api.Tests;
 
 /// <summary>What the audit log says of calls on every route.</summary>
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed class AuditTests : IDisposable
 {
     private const string Secret = "SECRET";

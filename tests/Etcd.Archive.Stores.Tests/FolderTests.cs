@@ -21,12 +21,23 @@ public sealed class FolderTests : StoreContract, IDisposable
         using IObjectStore store = ObjectStores.Open(Url);
         await store.CreateAsync("a/b/c", new byte[1], Token);
         Assert.Equal([_folder.Combine("a/b/c")], Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories));
-        Assert.Equal(FilePermissions.Private, File.GetUnixFileMode(_folder.Combine("a/b/c")));
-        Assert.All(
-            Directory.GetDirectories(_folder.Path, "*", SearchOption.AllDirectories),
-            static folder => Assert.Equal(FilePermissions.PrivateDirectory, File.GetUnixFileMode(folder)));
+        if (Os.IsUnix)
+        {
+            Assert.Equal(FilePermissions.Private, File.GetUnixFileMode(_folder.Combine("a/b/c")));
+            Assert.All(
+                Directory.GetDirectories(_folder.Path, "*", SearchOption.AllDirectories),
+                static folder => Assert.Equal(FilePermissions.PrivateDirectory, File.GetUnixFileMode(folder)));
+        }
         await store.DeleteAsync(["a/b/c"], Token);
         Assert.Equal([_folder.Combine(ArchiveFolder.Incoming)], Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    [Fact]
+    public async Task Read_NameIsAnAbsolutePath_IsRejected()
+    {
+        using IObjectStore store = ObjectStores.Open(Url);
+        string name = _folder.Combine("x").Replace('\\', '/');
+        await Failure.AssertAsync(store.ReadAsync(name, 1, Token), "is not the name of an object", "verify");
     }
 
     [Fact, SystemTest]
@@ -41,6 +52,7 @@ public sealed class FolderTests : StoreContract, IDisposable
     }
 
     [Theory]
+    [OnlyOn(OsKind.Unix, "file modes")]
     [InlineData("2770", "2770", "640")]
     [InlineData("750", "2750", "640")]
     [InlineData("755", "700", "600")]
@@ -68,7 +80,7 @@ public sealed class FolderTests : StoreContract, IDisposable
         using IObjectStore store = ObjectStores.Open(Url);
         Assert.Empty(await store.ListAsync("", Token));
         await store.CreateAsync("a", new byte[1], Token);
-        Assert.Equal([$"{incoming}/being-written"], Directory.GetFiles(incoming));
+        Assert.Equal([Path.Combine(incoming, "being-written")], Directory.GetFiles(incoming));
     }
 
     [Fact]

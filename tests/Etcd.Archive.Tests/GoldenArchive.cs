@@ -29,7 +29,7 @@ internal sealed class GoldenArchive
     {
         string root = Path.Combine(Folder, name);
         foreach (string file in Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories))
-            Store[Path.GetRelativePath(root, file)] = File.ReadAllBytes(file);
+            Store[Path.GetRelativePath(root, file).Replace('\\', '/')] = File.ReadAllBytes(file);
     }
 
     public static string Folder => Path.Combine(AppContext.BaseDirectory, "Golden");

@@ -3,6 +3,7 @@ using Etcd.Foundation.Logging;
 
 namespace Etcd.Audit.Tests;
 
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed class CheckpointSaverTests
 {
     [Fact]

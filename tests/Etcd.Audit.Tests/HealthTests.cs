@@ -5,6 +5,7 @@ using Etcd.TestKit.Disks;
 
 namespace Etcd.Audit.Tests;
 
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed class HealthTests : IDisposable
 {
     private readonly Bench _bench = new();

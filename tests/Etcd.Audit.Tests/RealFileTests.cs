@@ -35,9 +35,9 @@ public sealed class RealFileTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [OnlyOn(OsKind.Linux, "file owners")]
     public void NewFile_HasTheModeAndOwnerOfTheLast(bool isRotated)
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux");
         _target.Reopen();
         File.SetUnixFileMode(_path, GroupReads);
         if (FileOwner.CanBeSet)

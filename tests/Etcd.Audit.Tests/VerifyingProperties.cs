@@ -9,6 +9,7 @@ namespace Etcd.Audit.Tests;
 
 /// <summary>Random changes to the logs of random lives: rotations, restarts, crashes, half lines, failed syncs and new keys.</summary>
 /// <remarks><c>AUDIT_CHANGES</c> sets their number for a longer run.</remarks>
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed partial class VerifyingProperties
 {
     private const int Lives = 10;

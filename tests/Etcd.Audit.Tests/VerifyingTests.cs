@@ -14,6 +14,7 @@ public sealed class VerifyingTests
     private static readonly AuditLine s_last = AuditLine.Parse(Encoding.UTF8.GetBytes(s_lines[^1]))!;
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void GoldenLog_IsIntact_AndAnswersWhoDeleted()
     {
         Verification verified = Verify(s_lines);
@@ -28,6 +29,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void AnyLine_EditedRemovedRepeatedOrSwapped_IsFound()
     {
         for (int i = 0; i < s_lines.Length; i++)
@@ -42,6 +44,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void EditedLine_IsNamed_AndRecomputedHashesDoNotHideIt()
     {
         string[] lines = [.. s_lines];
@@ -53,6 +56,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void CutEnd_IsFoundOnlyWithACheckpointFromElsewhere()
     {
         Assert.Empty(ChainVerifier.Verify([Bench.FileOf(s_lines[..^3])], [s_last.PublicKey], []).Problems);
@@ -60,6 +64,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void LineAfterTheStop_IsFound()
     {
         string forged = $$"""{"seq":{{s_last.Sequence + 1}},"verb":"delete","prev":"{{HashOf(s_lines[^1])}}"}""";
@@ -67,6 +72,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void LogOfAnotherKey_IsNotTrusted()
     {
         using Bench other = new Bench().Start();
@@ -74,6 +80,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void CopyThroughWindows_StillVerifies() =>
         Assert.Empty(Verify([.. s_lines.Select(static (line, i) => (i == 0 ? "\ufeff" : "") + line + "\r")]).Problems);
 
@@ -103,6 +110,7 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void GoldenLog_WithAnOrderlyStopAfterACrash_HasOneCrash()
     {
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden/v1/stopping.log"));

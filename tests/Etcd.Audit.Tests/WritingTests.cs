@@ -6,6 +6,7 @@ using Etcd.TestKit.Disks;
 
 namespace Etcd.Audit.Tests;
 
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed class WritingTests : IDisposable
 {
     private readonly Bench _bench = new();

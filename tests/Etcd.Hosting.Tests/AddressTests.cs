@@ -83,16 +83,19 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Linux's interface requests")]
     public void InterfaceAddress_ByName_IsFound()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has /proc/net/route");
         Assert.Equal(IPAddress.Loopback, LinuxSockets.IPv4Of("lo"));
         Assert.Null(LinuxSockets.IPv4Of("missing0"));
     }
 
     private static void RequireIPv6() =>
         Assert.SkipUnless(
-            File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo", StringComparison.Ordinal), "no ::1");
+            File.Exists("/proc/net/if_inet6")
+                ? File.ReadAllText("/proc/net/if_inet6").Contains(" lo", StringComparison.Ordinal)
+                : !OperatingSystem.IsLinux() && Socket.OSSupportsIPv6,
+            "no ::1");
 
     private static async Task ConnectByBothFamiliesAsync(int port)
     {

@@ -12,6 +12,7 @@ public sealed class ConfigFileTests : IDisposable
 
     /// <summary>Every shape that etcd's own sample file and its users write.</summary>
     [Fact]
+    [OnlyOn(OsKind.Linux, "--socket-reuse-port")]
     public void Parse_File_SetsWhatItsKeysSay()
     {
         ServerOptions options = Parse("""

@@ -18,6 +18,7 @@ public sealed class EffectTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [OnlyOn(OsKind.Linux, "--socket-reuse-port")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task SocketReusePort_LetsOthersListenBesideIt(bool isShared)

@@ -5,6 +5,7 @@ using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.TestKit;
@@ -21,7 +22,7 @@ public sealed class HealthTests : IDisposable
         listen-client-urls: http://127.0.0.1:0
         advertise-client-urls: http://127.0.0.1:1
         listen-peer-urls: http://127.0.0.1:0
-        audit-log-path: {_folder.Combine("log/audit.log")}
+        audit-log-path: {(Os.IsLinux ? _folder.Combine("log/audit.log") : "")}
         limits-file: {_folder.Combine("limits")}
         unsafe-no-fsync: true
 

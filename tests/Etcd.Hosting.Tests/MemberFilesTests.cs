@@ -8,6 +8,7 @@ namespace Etcd.Hosting.Tests;
 public sealed class MemberFilesTests
 {
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes and owners")]
     public void Describe_ListsEverySecretAsAKey()
     {
         using var folder = new TempDirectory();

@@ -18,6 +18,7 @@ public sealed class MistypedSettingTests : IDisposable
         Assert.Equal(isWarned, Warnings(Parse(variable, value)).Any(static text => text.Contains("comment", StringComparison.Ordinal)));
 
     [Theory]
+    [OnlyOn(OsKind.Unix, "file names that end with white space")]
     [InlineData(" ")]
     [InlineData("\r")]
     public void DataDirectory_ThatGoMadeWithTheStrayCharacter_IsKept(string stray)

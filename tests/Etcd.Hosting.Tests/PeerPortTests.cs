@@ -56,6 +56,7 @@ public sealed partial class PeerPortTests
     }
 
     [Theory]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Database_ForAPeerThatIsNotVerified_IsSentUntilAuthenticationIsOn(bool isV2)
@@ -114,6 +115,7 @@ public sealed partial class PeerPortTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     public async Task Database_UnderAuthentication_IsSentToAVerifiedPeerWhomTheAuditLogNames()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

@@ -17,6 +17,7 @@ public sealed class ReferencePageTests
         """;
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     public async Task Metrics_OfAMemberWithEveryFeature_AreThoseOnThePage()
     {
         using var folder = new TempDirectory();
@@ -37,6 +38,7 @@ public sealed class ReferencePageTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "etcd adopt and etcd rehearse")]
     public async Task SetupCommands_HelpTexts_AreThoseOnThePage()
     {
         await using var page = new StringWriter();

@@ -333,7 +333,7 @@ public sealed partial class RouteTests : IDisposable
         chain.CustomTrustStore.ImportFromPem(_pki.CaPem);
         var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = chain };
         if (commonName is not null)
-            tls.ClientCertificateContext = SslStreamCertificateContext.Create(_pki.Issue(commonName).Load(), null, offline: true);
+            tls.ClientCertificateContext = _pki.Issue(commonName).LoadForTls();
         return new HttpClient(new SocketsHttpHandler { SslOptions = tls, UseProxy = false, ResponseDrainTimeout = TimeSpan.Zero });
     }
 

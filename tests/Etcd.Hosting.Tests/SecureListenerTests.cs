@@ -168,7 +168,7 @@ public sealed class SecureListenerTests : IDisposable
         chain.CustomTrustStore.ImportFromPem(_pki.CaPem);
         var options = new SslClientAuthenticationOptions { CertificateChainPolicy = chain };
         if (certificate is not null)
-            options.ClientCertificateContext = SslStreamCertificateContext.Create(certificate.Load(), null, offline: true);
+            options.ClientCertificateContext = certificate.LoadForTls();
         return new HttpClient(new SocketsHttpHandler { SslOptions = options, UseProxy = false })
         {
             BaseAddress = new Uri($"{scheme}://{server.ClientEndPoints[0]}"),

@@ -9,8 +9,15 @@ namespace Etcd.Hosting.Tests;
 /// <summary>A socket of the test stands where systemd's is.</summary>
 public sealed class ServiceNotifierTests : IDisposable
 {
-    private readonly TempDirectory _folder = new();
-    private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 10_000 };
+    private readonly TempDirectory _folder;
+    private readonly Socket _socket;
+
+    public ServiceNotifierTests()
+    {
+        OsKind.Linux.Require("systemd's sockets");
+        _folder = new TempDirectory();
+        _socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { ReceiveTimeout = 10_000 };
+    }
 
     public void Dispose()
     {

@@ -24,6 +24,7 @@ public sealed class TransportPoliciesTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "--cipher-suites")]
     public void SuitesWithoutTheOneOfHttp2_AreRejectedOnlyForSecureClientListeners()
     {
         ServerOptions plain = NewOptions("http://127.0.0.1:2379"), secure = NewOptions("https://127.0.0.1:2379");

@@ -50,6 +50,7 @@ public sealed class EtcdTestServerTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "a listener that sends TLS alerts")]
     public async Task Start_WithTls_AcceptsOnlyClientsWithTheCertificate()
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Tls = true, RequiresClientCertificate = true }, Cancellation);

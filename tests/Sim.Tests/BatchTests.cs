@@ -11,6 +11,7 @@ public sealed class BatchTests
     private static readonly int[] s_chosen = [1, 2, 7, 11, 40, 715, 1189];
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     public void ChosenSeeds_UseEveryFeature_AndFindNothing()
     {
         RunPlan[] plans = Plans(s_chosen);

@@ -13,7 +13,8 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
     {
         used(path);
         IFile file = disk.OpenFile(path, mode, permissions);
-        bool forgets = (Planted.Has(nameof(PlantedBug.LogWithoutSync)) && path.Contains("/wal/", StringComparison.Ordinal))
+        bool forgets =
+            (Planted.Has(nameof(PlantedBug.LogWithoutSync)) && path.Replace('\\', '/').Contains("/wal/", StringComparison.Ordinal))
             || (Planted.Has(nameof(PlantedBug.DefragmentationWithoutSync)) && path.EndsWith(".defrag", StringComparison.Ordinal));
         return forgets ? new ForgetfulFile(file) : file;
     }
@@ -56,7 +57,7 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
 
     public void SyncDirectory(string path)
     {
-        if (!Planted.Has(nameof(PlantedBug.CutWithoutDirectorySync)) || !path.EndsWith("/wal", StringComparison.Ordinal))
+        if (!Planted.Has(nameof(PlantedBug.CutWithoutDirectorySync)) || Path.GetFileName(path) != "wal")
             disk.SyncDirectory(path);
     }
 

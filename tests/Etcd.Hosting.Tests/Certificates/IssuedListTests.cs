@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Client;
+using Etcd.Cryptography.Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
@@ -188,7 +189,7 @@ public sealed class IssuedListTests
         UseProxy = false,
         SslOptions = new SslClientAuthenticationOptions
         {
-            ClientCertificates = [shown],
+            ClientCertificates = [TlsKeys.Shared.Prepare(new X509Certificate2(shown))],
             RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
         },
     });

@@ -1,5 +1,7 @@
 using Etcd.Client;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
@@ -85,7 +87,8 @@ public sealed class InitTests
         string[] secret = [.. Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories)
             .Where(static file => File.ReadAllText(file) is var text && (text.Contains("PRIVATE KEY") || text.Contains("pin-value")))];
         Assert.Equal(6, secret.Length);
-        Assert.All(secret, static file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
+        if (Os.IsUnix)
+            Assert.All(secret, static file => Assert.Equal(FilePermissions.Private, File.GetUnixFileMode(file)));
     }
 
     [Theory, SystemTest]

@@ -21,6 +21,7 @@ public sealed class JoinTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     public async Task TwoMembers_JoinAtOnceAndStartLater_AreLearnersWithTheClustersSettings()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync("--certificate-lifetime=48h");
@@ -69,6 +70,7 @@ public sealed class JoinTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "the audit log")]
     public async Task Rejections_OfOneCaller_GetOneLineAndACount()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

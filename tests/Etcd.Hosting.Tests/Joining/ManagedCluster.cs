@@ -45,7 +45,7 @@ internal sealed class ManagedCluster : IAsyncDisposable
 
     public static Task UntilSuccessAsync(Func<Task> attempt) => Wait.UntilAsync(async () => await Record.ExceptionAsync(attempt) is null);
 
-    public string PathOf(string folder, string file = "") => Path.Combine(_root.Path, folder, file);
+    public string PathOf(string folder, string file = "") => _root.Combine(Path.Combine(folder, file));
 
     public (int Client, int Peer) PortsOf(string folder) => _ports.GetOrAdd(folder, static _ => (Ports.Next(), Ports.Next()));
 

@@ -221,6 +221,7 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "more than one loopback address")]
     public async Task Rejoin_FromAnotherAddressOrAsAnotherMember_IsRejectedAndRemovesNobody()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

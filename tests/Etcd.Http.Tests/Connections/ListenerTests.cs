@@ -27,9 +27,9 @@ public sealed class ListenerTests
 
     /// <summary>A client whose machine vanished says nothing any more: only the kernel can find out.</summary>
     [Fact]
+    [OnlyOn(OsKind.Linux, "/proc/net/tcp")]
     public async Task AcceptedConnection_HasAKeepAliveTimerOf30Seconds()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "reads /proc/net/tcp");
         await using TestHost server = await TestHost.StartAsync();
         using Socket client = await ConnectAsync(server.EndPoint);
         await client.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());

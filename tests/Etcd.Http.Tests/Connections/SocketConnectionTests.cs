@@ -66,6 +66,7 @@ public sealed class SocketConnectionTests : IAsyncDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "a single send that waits for the reader")]
     public async Task Abort_WhileNeitherSideReads_EndsAllWaits()
     {
         Task sending = _client.GetStream().WriteAsync(s_much).AsTask();

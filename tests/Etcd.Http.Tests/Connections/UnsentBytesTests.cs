@@ -9,9 +9,9 @@ namespace Etcd.Http.Tests.Connections;
 public sealed class UnsentBytesTests
 {
     [Fact]
+    [OnlyOn(OsKind.Linux, "the limit on unsent bytes")]
     public async Task Client_ThatDoesNotRead_LeavesLittleInTheKernel()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "the limit is set on Linux only");
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var client = new TcpClient(AddressFamily.InterNetwork) { ReceiveBufferSize = 16 << 10 };

@@ -37,6 +37,7 @@ public sealed class TransportTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "a listener that sends TLS alerts")]
     public async Task Tls_CertificateWithAnotherName_LogNamesTheAlertAndTheCure()
     {
         using var pki = new TestPki();
@@ -54,6 +55,7 @@ public sealed class TransportTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "a colon in a file name")]
     public async Task UnixSocket_OfAMember_IsReached()
     {
         // As etcd has it, the URL's host and port are the name of the file, in the working directory.

@@ -8,6 +8,7 @@ using Etcd.TestKit.Cluster;
 namespace Etcd.Server.Tests.Auditing;
 
 /// <summary>Entries that a member never applies are a gap in its audit log, and not lost lines.</summary>
+[OnlyOn(OsKind.Linux, "the audit log")]
 public sealed class AuditGapTests : IAsyncDisposable
 {
     private readonly TempDirectory _logs = new();

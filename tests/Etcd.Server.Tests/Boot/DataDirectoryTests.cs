@@ -39,10 +39,9 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes")]
     public void Prepare_FoldersThatOthersMayRead_WarnsInEtcdsWords()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         MemberOptions options = Options(_folder.Combine("data"));
         var log = new LogLines();
         var logger = new Logger(log, LogLevel.Warn, TimeProvider.System);
@@ -58,6 +57,7 @@ public sealed class DataDirectoryTests : IDisposable
 
     /// <summary>The usual result of a restore with sudo.</summary>
     [Theory]
+    [OnlyOn(OsKind.Unix, "file modes and owners")]
     [InlineData("root", "chown -R etcd /data")]
     [InlineData("etcd", "chmod -R u+rwX /data")]
     public void Check_FilesOfSomebodyElse_AreNamedWithTheCommandThatMendsIt(string owner, string cure)
@@ -72,7 +72,9 @@ public sealed class DataDirectoryTests : IDisposable
     public void CheckForNewMember_FullDisk_IsRefusedBeforeAnythingIsWritten()
     {
         BootException refusal = Assert.Throws<BootException>(() => DataDirectory.CheckForNewMember(new ForeignDisk("etcd"), Options("/data")));
-        Assert.StartsWith("no space left on device: /data/member has room for 5 MB, and a new member needs ", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"no space left on device: {Path.GetFullPath("/data/member")} has room for 5 MB, and a new member needs ",
+            refusal.Message, StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Dispose();
@@ -99,7 +101,8 @@ public sealed class DataDirectoryTests : IDisposable
 
         public bool FileExists(string path) => path == "/data/member/snap/db";
 
-        public bool DirectoryExists(string path) => path is "/data" or "/data/member" or "/data/member/snap";
+        public bool DirectoryExists(string path) =>
+            ((string[])["/data", "/data/member", "/data/member/snap"]).Select(Path.GetFullPath).Contains(Path.GetFullPath(path));
 
         public AccessProblem? FindAccessProblem(string path) => FileExists(path) ? new AccessProblem(path, $"{path} belongs to somebody else", owner, "etcd") : null;
 

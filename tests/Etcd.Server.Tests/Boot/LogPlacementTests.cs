@@ -35,6 +35,7 @@ public sealed class LogPlacementTests : IAsyncDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "symbolic links")]
     public async Task Link_StaysALink_AndIsTheSamePlace()
     {
         Directory.CreateSymbolicLink(_folder.Combine("link"), Directory.CreateDirectory(_folder.Combine("fast")).FullName);

@@ -72,6 +72,6 @@ public sealed class SegmentHoldTests : IDisposable
     {
         var hold = new SegmentHold(_log.Index, new CatchUpCosts(() => databaseBytes, options), options.CatchesUpFromDisk);
         hold.Follow(members);
-        return WalReader.Segments(_disk, "/wal").ToList().IndexOf(hold.FindOldest(freeBytes)!) + 1;
+        return WalReader.Segments(_disk, Path.GetFullPath("/wal")).ToList().IndexOf(hold.FindOldest(freeBytes)!) + 1;
     }
 }

@@ -23,6 +23,8 @@ public sealed class JwtTokensTests
     [MemberData(nameof(Methods))]
     public async Task Sign_ThenFind_IsTheSameUserAndRevision(string method)
     {
+        if (method == "EdDSA")
+            OsKind.Linux.Require("Ed25519");
         (byte[] publicPem, byte[] privatePem) = KeysFor(method[..2] is "RS" or "PS" ? "RS256" : method);
         JwtTokens tokens = Tokens(JwtKey.Open(method, publicPem, privatePem));
         string token = tokens.Sign("jürgen \"x\"", 7);

@@ -40,7 +40,12 @@ public sealed class TokenProviderTests : IDisposable
     [InlineData("jwt,priv-key=$/ES384.key,sign-method=ES384")]
     [InlineData("jwt,priv-key=$/secret,sign-method=HS384,ttl=-1m")]
     [InlineData("jwt,priv-key=$/EdDSA.key,pub-key=$/EdDSA.pub,sign-method=EdDSA")]
-    public void Open_GoodOptions_Opens(string specification) => Assert.NotNull(Open(specification));
+    public void Open_GoodOptions_Opens(string specification)
+    {
+        if (specification.Contains("EdDSA", StringComparison.Ordinal))
+            OsKind.Linux.Require("Ed25519");
+        Assert.NotNull(Open(specification));
+    }
 
     [Theory]
     [InlineData("bogus", "auth: invalid auth options", "unknown token type")]
@@ -87,10 +92,9 @@ public sealed class TokenProviderTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes")]
     public void Open_KeyThatOthersCanRead_IsWarnedOf()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         Open("jwt,priv-key=$/secret,sign-method=HS256");
         Assert.DoesNotContain("can be read by other users", _log.Text, StringComparison.Ordinal);
         File.SetUnixFileMode(_folder.Combine("secret"), UnixFileMode.UserRead | UnixFileMode.OtherRead);

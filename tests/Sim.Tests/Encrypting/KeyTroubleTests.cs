@@ -34,7 +34,7 @@ public sealed class KeyTroubleTests
 
         member.HasWrongData = true;
         secrets.Restart(member, key is null ? [] : [new MemoryKeySource(key)]);
-        Assert.StartsWith(message, Assert.IsType<BootException>(member.BootFailure).Message);
+        Assert.StartsWith(message, Assert.IsType<BootException>(member.BootFailure).Message.Replace('\\', '/'));
         Assert.Equal(before, SecretCluster.Fingerprint(member));
     }
 

@@ -145,7 +145,8 @@ public sealed class RewriteTests
         secrets.Source.Name = "second";
         secrets.Rotate(member);
         secrets.Cluster.Idle(61);
-        Assert.Contains("could not start again: wrong encryption key: /data/member/snap/db", member.Running!.Encryption!.Problem?.Message);
+        Assert.Contains(
+            $"could not start again: wrong encryption key: {member.Options.DatabasePath}", member.Running!.Encryption!.Problem?.Message);
     }
 
     [Theory]
@@ -160,8 +161,8 @@ public sealed class RewriteTests
         member.Disk.CreateDirectory(folder);
         member.Disk.OpenFile($"{folder}/{file}", FileOpenMode.Truncate).Dispose();
         secrets.Restart(member, secrets.Source);
-        Assert.Equal([folder], member.Running!.Encryption!.PlainFiles);
-        Assert.EndsWith($"rm -r {folder}", member.Running.Encryption.Problem?.Fix);
+        Assert.Equal([Path.GetFullPath(folder)], member.Running!.Encryption!.PlainFiles.Select(Path.GetFullPath));
+        Assert.EndsWith($"rm -r {Path.Combine("/data", Path.GetFileName(folder))}", member.Running.Encryption.Problem?.Fix);
     }
 
     [Theory]
@@ -174,7 +175,7 @@ public sealed class RewriteTests
         member.Disk.CreateDirectory(folder);
         member.Disk.OpenFile($"{folder}/0-0.wal", FileOpenMode.Truncate).Dispose();
         secrets.Restart(member, secrets.Source);
-        Assert.Equal([folder], member.Running!.Encryption!.PlainFiles);
+        Assert.Equal([Path.GetFullPath(folder)], member.Running!.Encryption!.PlainFiles.Select(Path.GetFullPath));
     }
 
     [Fact]

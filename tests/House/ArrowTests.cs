@@ -56,7 +56,7 @@ public sealed partial class ArrowTests
         Assert.Equal(
             ["Configuration/ProxySettings.cs", "ServerStart.cs"],
             Repository.Sources("src/Etcd.Hosting").Where(static path => ProxyNamespace().IsMatch(File.ReadAllText(path)))
-                .Select(static path => Path.GetRelativePath(Repository.Combine("src/Etcd.Hosting"), path))
+                .Select(static path => Repository.WithSlashes(Path.GetRelativePath(Repository.Combine("src/Etcd.Hosting"), path)))
                 .Where(static path => !ProxyNamespace().IsMatch($"Etcd.Hosting.{path}")).Order(StringComparer.Ordinal));
 
     private static HashSet<string> Reachable(SortedDictionary<string, string[]> rooms, string start)

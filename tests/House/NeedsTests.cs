@@ -54,7 +54,8 @@ public sealed partial class NeedsTests
         Assert.True(missing.Length == 0, $"add to the trait Needs in that project's Traits.cs: {missing}");
     }
 
-    private static string ProjectOf(string path) => Path.GetRelativePath(Repository.Combine("tests"), path).Split('/')[0];
+    private static string ProjectOf(string path) =>
+        Path.GetRelativePath(Repository.Combine("tests"), path).Split(Path.DirectorySeparatorChar)[0];
 
     private static bool IsInKit(string path) => ProjectOf(path).StartsWith("TestKit", StringComparison.Ordinal);
 

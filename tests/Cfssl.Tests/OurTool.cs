@@ -25,8 +25,8 @@ internal static class OurTool
 
     private static ToolResult Run(Func<ToolConsole, int> program, string input)
     {
-        var output = new StringWriter();
-        var error = new StringWriter();
+        var output = new StringWriter { NewLine = "\n" };
+        var error = new StringWriter { NewLine = "\n" };
         using var stream = new MemoryStream(Encoding.UTF8.GetBytes(input));
         int exitCode = program(new ToolConsole(stream, output, error, TimeProvider.System, IsInteractive: false));
         return new ToolResult(exitCode, output.ToString(), error.ToString());

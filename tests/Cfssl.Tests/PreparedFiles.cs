@@ -1,3 +1,4 @@
+using Etcd.Foundation.Platform;
 using Etcd.TestKit;
 
 namespace Cfssl.Tests;
@@ -16,7 +17,7 @@ internal sealed class PreparedFiles
         {
             make();
             _files = [.. Directory.GetFiles(folder.Path, "*", SearchOption.AllDirectories)
-                .Select(path => (Path.GetRelativePath(folder.Path, path), File.ReadAllBytes(path), File.GetUnixFileMode(path)))];
+                .Select(path => (Path.GetRelativePath(folder.Path, path), File.ReadAllBytes(path), new FileInfo(path).UnixFileMode))];
             return;
         }
         foreach ((string name, byte[] bytes, UnixFileMode mode) in _files)
@@ -24,7 +25,8 @@ internal sealed class PreparedFiles
             string path = folder.Combine(name);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllBytes(path, bytes);
-            File.SetUnixFileMode(path, mode);
+            if (Os.IsUnix)
+                File.SetUnixFileMode(path, mode);
         }
     }
 }

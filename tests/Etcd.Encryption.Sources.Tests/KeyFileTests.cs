@@ -63,8 +63,12 @@ public sealed class KeyFileTests : SourceTests
     [InlineData("pkcs11:object=k?pin-value=s3cret", "", "no module-path")]
     [InlineData("pkcs11:object=k?pin-value=a&s3cret", "", "attribute 3")]
     [InlineData("pkcs11:object=k?module-path=/nonexistent.so&pin-value=s3cret", "", "/nonexistent.so does not exist")]
-    public void Open_BadFlag_IsInvalid(string keys, string recovery, string text) =>
+    public void Open_BadFlag_IsInvalid(string keys, string recovery, string text)
+    {
+        if (text.Contains(".so ", StringComparison.Ordinal))
+            OsKind.Unix.Require("PKCS#11");
         AssertFails(KeyError.Invalid, text, () => Create(keys, recovery));
+    }
 
     [Fact]
     public void Create_FileGainsAFirstLine_WrapsWithItAndOpensBoth()
@@ -79,6 +83,10 @@ public sealed class KeyFileTests : SourceTests
         AssertOpens($"{Write("other", Other)}, {file}", old);
         AssertFails(KeyError.Wrong, GoldenKeys.AesName, () => AssertOpens(Write("other", Other), old));
     }
+
+    [Fact]
+    public void Open_UrlWithThreeSlashes_IsFound() =>
+        AssertOpens("file:///" + Folder.Combine("key").Replace('\\', '/').TrimStart('/'), Create(Write("key", Hex)));
 
     [Theory]
     [InlineData("%d")]
@@ -123,6 +131,7 @@ public sealed class KeyFileTests : SourceTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes")]
     [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
     public void OpenForMember_ExposedFile_Warns()
     {

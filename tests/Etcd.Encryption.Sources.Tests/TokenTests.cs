@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Etcd.Foundation.Platform;
 using Etcd.TestKit;
 
 namespace Etcd.Encryption.Sources.Tests;
@@ -41,7 +42,11 @@ public sealed partial class TokenTests : SourceTests
 
     /// <summary>Before any thread runs: the library asks the C library, whose environment is not thread-safe.</summary>
     [ModuleInitializer]
-    internal static void NameSettings() => _ = setenv("SOFTHSM2_CONF", s_settings, overwrite: 1);
+    internal static void NameSettings()
+    {
+        if (Os.IsUnix)
+            _ = setenv("SOFTHSM2_CONF", s_settings, overwrite: 1);
+    }
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int setenv(string name, string value, int overwrite);

@@ -69,6 +69,8 @@ public sealed class KeyProtectionTests : IDisposable
     public void BadPasswordFile_IsExplained_WithoutItsContent(string file, string text)
     {
         File.WriteAllText(PasswordFile, Password.Trim());
+        if (file.StartsWith("/dev/", StringComparison.Ordinal))
+            OsKind.Unix.Require("/dev");
         var decryptor = new KeyProtection(file.Replace("FOLDER", _pki.Folder, StringComparison.Ordinal));
 
         string message = Assert.Throws<CryptographicException>(() => decryptor.Decrypt(NewEncryptedKey(), "a key.pem")).Message;

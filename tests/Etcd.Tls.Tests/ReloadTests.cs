@@ -116,6 +116,7 @@ public sealed class ReloadTests : IDisposable
 
     /// <summary>Kubernetes mounts secrets so: the file's own link never changes, a link further down does.</summary>
     [Fact]
+    [OnlyOn(OsKind.Unix, "symbolic links")]
     public async Task Certificate_BehindTurnedLink_IsSeen()
     {
         TestPair first = _pki.Issue(), second = _pki.Issue(hosts: ["127.0.0.1", "second.example"]);

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Etcd.Foundation.Platform;
 using Etcd.TestKit;
 
 namespace Etcdutl.Tests;
@@ -77,14 +78,17 @@ public sealed class BboltTests : IDisposable
     {
         byte[] before = File.ReadAllBytes(_file);
         string link = _folder.Combine("link.db"), fresh = _folder.Combine("new.db");
-        File.CreateSymbolicLink(link, _file);
+        if (line.Contains("LINK", StringComparison.Ordinal))
+            OsKind.Unix.Require("symbolic links");
+        if (Os.IsUnix)
+            File.CreateSymbolicLink(link, _file);
 
         ToolResult refused = await Tool.RunAsync(["bbolt", .. line.Split(' ').Select(word => word switch { "FILE" => _file, "LINK" => link, "NEW" => fresh, _ => word })]);
 
         Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
         Assert.Contains(complaint, refused.Error, StringComparison.Ordinal);
         Assert.Equal(before, File.ReadAllBytes(_file));
-        Assert.Equal([link, _file], Directory.GetFiles(_folder.Path).Order(StringComparer.Ordinal));
+        Assert.Equal(Os.IsUnix ? [link, _file] : [_file], Directory.GetFiles(_folder.Path).Order(StringComparer.Ordinal));
     }
 
     public void Dispose() => _folder.Dispose();

@@ -41,7 +41,9 @@ public sealed class CheckV2StoreTests : IDisposable
     {
         string missing = _folder.Combine("missing");
 
-        Assert.Equal(new ToolResult(1, "", $"Error: open {missing}/member/wal: no such file or directory\n"), await Tool.RunAsync("check", "v2store", "--data-dir", missing));
+        Assert.Equal(
+            new ToolResult(1, "", $"Error: open {Path.Combine(missing, "member", "wal")}: no such file or directory\n"),
+            await Tool.RunAsync("check", "v2store", "--data-dir", missing));
     }
 
     public void Dispose() => _folder.Dispose();

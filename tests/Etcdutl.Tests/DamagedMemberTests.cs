@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Etcd.Bolt;
 using Etcd.Foundation.Files;
 using Etcd.TestKit;
@@ -17,7 +18,7 @@ public sealed class DamagedMemberTests : IDisposable
     public async Task Tool_DoesNotPassTheDamageOn_UnlessTheChecksumsAreDeleted(string command)
     {
         string data = Golden.Unpack("v35-mixed", _folder.Path);
-        string path = Path.Combine(data, "member/snap/db"), checksums = Path.Combine(data, "member/checksums");
+        string path = Path.Combine(data, "member/snap/db"), checksums = Path.Combine(data, "member", "checksums");
         long place;
         using (BoltDatabase database = BoltDatabase.Open(RealFileSystem.Instance, path, new BoltOptions { ChecksumPath = checksums }))
         {
@@ -31,12 +32,12 @@ public sealed class DamagedMemberTests : IDisposable
         byte[] damaged = await File.ReadAllBytesAsync(path, TestContext.Current.CancellationToken);
         damaged[place] ^= 1;
         await File.WriteAllBytesAsync(path, damaged, TestContext.Current.CancellationToken);
-        string[] Words(string target) => command.Replace("DATA", data, StringComparison.Ordinal)
-            .Replace("NEW", _folder.Combine(target), StringComparison.Ordinal).Split(' ');
+        string[] Words(string target) => [.. command.Split(' ').Select(word =>
+            word == "NEW" ? _folder.Combine(target) : word.Replace("DATA", data, StringComparison.Ordinal))];
 
         ToolResult rejected = await Tool.RunAsync(Words("first"));
         Assert.NotEqual(0, rejected.ExitCode);
-        Assert.Matches($"(?s)does not match its checksum.*rm {checksums}", rejected.Error);
+        Assert.Matches($"(?s)does not match its checksum.*rm {Regex.Escape(checksums)}", rejected.Error);
 
         File.Delete(checksums);
         (await Tool.RunAsync(Words("second"))).Succeeded();

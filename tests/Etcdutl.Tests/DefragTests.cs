@@ -66,10 +66,10 @@ public sealed class DefragTests : IDisposable
     [Fact]
     public async Task Defrag_NoMember_MakesNone()
     {
-        string missing = _folder.Combine("missing");
+        string missing = _folder.Combine("missing"), database = _folder.Combine("missing/member/snap/db");
 
         Assert.Equal(
-            new ToolResult(1, "", $"Error: Failed to defragment etcd data[{missing}] (open {missing}/member/snap/db: no such file or directory)\n"),
+            new ToolResult(1, "", $"Error: Failed to defragment etcd data[{missing}] (open {database}: no such file or directory)\n"),
             await Tool.RunAsync("defrag", "--data-dir", missing));
         Assert.False(Directory.Exists(missing));
     }

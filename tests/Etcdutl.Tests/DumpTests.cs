@@ -112,7 +112,7 @@ public sealed class DumpTests : IDisposable
         ToolResult refused = await Tool.RunAsync(line.Split(' '));
 
         Assert.NotEqual(0, refused.ExitCode);
-        Assert.StartsWith(complaint, refused.Error, StringComparison.Ordinal);
+        Assert.StartsWith(TempDirectory.Native(complaint), refused.Error, StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Dispose();

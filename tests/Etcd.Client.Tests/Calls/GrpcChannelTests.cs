@@ -226,6 +226,7 @@ public class GrpcChannelTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "Unix's error for a missing socket")]
     public async Task UnixSocket_Missing_IsNoConnection()
     {
         using var channel = new GrpcChannel(new GrpcTarget("localhost", 0, "/nosuch/socket"), new GrpcChannelOptions());

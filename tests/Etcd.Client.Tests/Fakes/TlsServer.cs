@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Client.Tests.Fakes;
 
@@ -17,6 +18,7 @@ internal sealed class TlsServer : IDisposable
         using RSA key = RSA.Create(2048);
         _certificate = new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        _certificate = TlsKeys.Shared.Prepare(_certificate);
         _listener.Start();
         _ = AcceptAsync();
     }

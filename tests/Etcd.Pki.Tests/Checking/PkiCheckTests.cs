@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Requests;
@@ -123,7 +124,10 @@ public sealed class PkiCheckTests : IDisposable
         AssertError(findings, "server.pem", "lacks the usage \"server auth\"", $"'{P("a b/ssl/server.pem")}'");
         string cure = findings.Single(static finding => finding.Level == FindingLevel.Error).Cure;
         foreach ((string flag, string file) in new[] { ("-ca=", "ca/ca.pem"), ("-ca-key=", "ca/ca-key.pem"), ("-config=", "ca/config.json") })
-            Assert.Equal(P(file), Path.GetFullPath(cure.Split(flag)[1].Split(' ')[0]));
+        {
+            string rest = cure.Split(flag)[1];
+            Assert.Equal(P(file), Path.GetFullPath(rest[0] == '\'' ? rest.Split('\'')[1] : rest.Split(' ')[0]));
+        }
     }
 
     [Fact]
@@ -180,6 +184,7 @@ public sealed class PkiCheckTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes")]
     public async Task Check_ReadableKey_Warns()
     {
         Issue("client", [], "client auth");
@@ -248,7 +253,8 @@ public sealed class PkiCheckTests : IDisposable
         (string certificate, string key) = _ca.Issue(name, hosts, usages);
         Write(name + ".pem", certificate);
         Write(name + "-key.pem", key);
-        File.SetUnixFileMode(P(name + "-key.pem"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        if (Os.IsUnix)
+            File.SetUnixFileMode(P(name + "-key.pem"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
     private string P(string name) => _folder.Combine(name);

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -47,7 +48,8 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.Equal(5, keys.Length);
         foreach (string path in keys)
         {
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
+            if (Os.IsUnix)
+                Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
             using PrivateKey key = PrivateKeyReader.Read(File.ReadAllText(path));
             using X509Certificate2 certificate = Read(path.Replace("-key.pem", ".pem", StringComparison.Ordinal));
             Assert.True(key.Matches(certificate.PublicKey));
@@ -78,7 +80,8 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.All(actions.Where(static action => action.Outcome == SetupOutcome.Renewed), static action => Assert.StartsWith("expires on ", action.Reason, StringComparison.Ordinal));
         Dictionary<string, string> after = Contents();
         string[] changed = [.. before.Keys.Where(path => before[path] != after[path]).Select(path => Path.GetRelativePath(_folder.Path, path)).Order(StringComparer.Ordinal)];
-        Assert.Equal(["a/ssl/peer.pem", "a/ssl/server.pem", "ca/issued/a.pem", "ca/issued/client.pem", "client/client.pem"], changed);
+        string[] renewed = ["a/ssl/peer.pem", "a/ssl/server.pem", "ca/issued/a.pem", "ca/issued/client.pem", "client/client.pem"];
+        Assert.Equal(renewed.Select(TempDirectory.Native), changed);
     }
 
     [Theory]

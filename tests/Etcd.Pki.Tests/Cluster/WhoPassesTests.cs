@@ -30,7 +30,8 @@ public sealed class WhoPassesTests : IDisposable
         Apply(plan);
         Assert.Equal(root, (string[])[Text("client/client.pem"), Text("client/client-key.pem")]);
         Assert.NotEqual(root[1], Text($"clients/{folder}/client-key.pem"));
-        Assert.Contains($"clients/{folder}/client-key.pem", ClusterSetup.NextCommands(plan)[^1], StringComparison.Ordinal);
+        Assert.Contains(
+            $"clients/{folder}/client-key.pem", ClusterSetup.NextCommands(plan)[^1].Replace('\\', '/'), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,5 +163,5 @@ public sealed class WhoPassesTests : IDisposable
 
     private string Text(string file) => File.ReadAllText(P(file));
 
-    private string P(string file) => Path.Combine(Root, file);
+    private string P(string file) => Path.Combine(Root, TempDirectory.Native(file));
 }

@@ -29,6 +29,7 @@ public sealed class Ed25519Tests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void Key_UnderCfsslsLabel_IsRead()
     {
         using PrivateKey key = PrivateKey.Generate(s_kind);
@@ -37,6 +38,7 @@ public sealed class Ed25519Tests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public void Request_WithAWrongSignature_IsRejected()
     {
         using PrivateKey key = PrivateKey.Generate(s_kind);

@@ -42,6 +42,7 @@ public sealed class PrivateKeyReaderTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "OpenSSL's curves")]
     public void Read_UnknownCurve_IsRefused()
     {
         using var ec = ECDsa.Create(ECCurve.NamedCurves.brainpoolP256r1);

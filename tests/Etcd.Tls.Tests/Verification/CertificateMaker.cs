@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Tls.Tests.Verification;
 
@@ -56,7 +57,8 @@ internal sealed class CertificateMaker : IDisposable
     /// <summary>RSA with 1024 bits: the shortest that Go takes.</summary>
     public const int ShortKey = 9;
 
-    private static readonly string[] s_curves = ["nistP256", "nistP384", "nistP521", "secp256k1"];
+    // macOS has only NIST's curves, so the test of the last one needs Linux.
+    private static readonly string[] s_curves = ["nistP256", "nistP384", "nistP521", Os.IsLinux ? "secp256k1" : "nistP256"];
 
     private readonly AsymmetricAlgorithm[] _keys =
     [

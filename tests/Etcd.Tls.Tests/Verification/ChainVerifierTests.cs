@@ -31,6 +31,7 @@ public sealed partial class ChainVerifierTests : IDisposable
 
     /// <summary>Not in the matrix: with such a certificate in its bundle Go's server does not start.</summary>
     [Fact]
+    [OnlyOn(OsKind.Linux, "OpenSSL's curves")]
     public void Verify_KeyOnACurveThatGoDoesNotKnow_IsRefused()
     {
         using var maker = new CertificateMaker();

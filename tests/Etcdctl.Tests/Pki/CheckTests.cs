@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Foundation;
 using Etcd.TestKit;
 
 namespace Etcdctl.Tests.Pki;
@@ -72,8 +73,8 @@ public sealed class CheckTests : IDisposable
             File.Move(P(from + "-key.pem"), P(to + ".key"));
         }
         string said = await CheckAsync(1, P("ca.crt"), P("server.crt"), P("server.key"), "--host", "10.1.1.1");
-        Assert.Contains($"cfssl sign -ca={P("ca.crt")} -ca-key={P("ca.key")} -profile=server ", said, StringComparison.Ordinal);
-        Assert.Contains($" && mv {P("server.pem")} {P("server.crt")}\n", said, StringComparison.Ordinal);
+        Assert.Contains($"cfssl sign -ca={Quoted("ca.crt")} -ca-key={Quoted("ca.key")} -profile=server ", said, StringComparison.Ordinal);
+        Assert.Contains($" && mv {Quoted("server.pem")} {Quoted("server.crt")}\n", said, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -104,6 +105,8 @@ public sealed class CheckTests : IDisposable
         Assert.True(result.Code == code, result.Output + result.Error);
         return result.Output;
     }
+
+    private string Quoted(string path) => PosixShell.Quote(P(path));
 
     private string P(string path) => _folder.Combine(path);
 }

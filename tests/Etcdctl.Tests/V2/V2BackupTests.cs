@@ -38,14 +38,16 @@ public sealed class V2BackupTests
         string source = folder.Combine("source"), target = folder.Combine("target");
 
         ToolResult missing = await OldForm.RunAsync("backup", "--data-dir", source, "--backup-dir", target);
-        Assert.Equal((1, $"open {source}/member/snap: no such file or directory\n"), (missing.Code, missing.Error));
+        Assert.Equal((1, $"open {folder.Combine("source/member/snap")}: no such file or directory\n"), (missing.Code, missing.Error));
         Assert.False(Directory.Exists(target));
 
         Directory.CreateDirectory(Path.Combine(source, "member/snap"));
         Directory.CreateDirectory(Path.Combine(target, "member/snap/something"));
+        string snap = folder.Combine("target/member/snap");
         ToolResult used = await OldForm.RunAsync("backup", "--data-dir", source, "--backup-dir", target);
         Assert.Equal(
-            (1, $"failed creating backup snapshot dir {target}/member/snap: expected \"{target}/member/snap\" to be empty, got [\"something\"]\n"), (used.Code, used.Error));
+            (1, $"failed creating backup snapshot dir {snap}: expected \"{snap}\" to be empty, got [\"something\"]\n"),
+            (used.Code, used.Error));
     }
 
     private static async Task FillAsync(RealEtcd member)

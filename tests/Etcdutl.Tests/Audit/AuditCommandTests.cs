@@ -41,6 +41,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task OlderCheckpointInTheArchive_ThatTheLogLacks_IsAProblem()
     {
         using var archive = new TempDirectory();
@@ -61,6 +62,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task ChainThatTheEvidenceLacks_AsksForNoFlagThatWasGiven()
     {
         using var archive = new TempDirectory();
@@ -77,6 +79,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task CheckpointFromBeforeTheFiles_SaysNothingAboutTheirEnd()
     {
         using var folder = new TempDirectory();
@@ -90,6 +93,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task Verify_ACompressedFileThatIsCutOff_Fails()
     {
         using var folder = new TempDirectory();
@@ -102,6 +106,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task Search_WarnsOfGapsInItsTime()
     {
         string[] search = ["audit", "search", GoldenLog("gaps.log"), "--key", "k"];
@@ -112,6 +117,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task Verify_AnEmptyFileAmongOthers_IsNamed()
     {
         using var folder = new TempDirectory();
@@ -121,6 +127,7 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task LogThatTheEvidenceHasAndTheFilesLack_IsNeverVouchedFor()
     {
         using var folder = new TempDirectory();

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Etcd.Archive.Format;
 using Etcd.Bolt;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
@@ -161,7 +162,7 @@ public sealed class RecoverCommandTests : IDisposable
 
         string said = (await Tool.RunAsync("recover", "--config-file", settings, m2, "--yes")).Succeeded().Output;
 
-        Assert.Contains($"etcd --config-file {settings}\n", said, StringComparison.Ordinal);
+        Assert.Contains($"etcd --config-file {PosixShell.Quote(settings)}\n", said, StringComparison.Ordinal);
         Assert.Contains("etcdctl member invite m2\n", said, StringComparison.Ordinal);
         Assert.Equal((id, "m1"), (Read(m1, wal).Survivor!.MemberId, Read(m1, wal).Survivor!.Name));
         Assert.Contains("late", (await Tool.RunAsync("dump", "db", m1, "key")).Output, StringComparison.Ordinal);

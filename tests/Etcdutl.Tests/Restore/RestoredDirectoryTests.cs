@@ -58,6 +58,7 @@ public sealed class RestoredDirectoryTests : IDisposable
     }
 
     [Fact]
+    [OnlyOn(OsKind.Unix, "file modes")]
     public async Task Restore_IntoAnEmptyDirectory_KeepsThatDirectory()
     {
         string snapshot = Tool.Snapshot(_folder, "v35-mixed");
@@ -77,5 +78,6 @@ public sealed class RestoredDirectoryTests : IDisposable
     private static bool IsRead(string line) => !line.StartsWith(ConfState, StringComparison.Ordinal);
 
     private static IEnumerable<string> Names(string directory) =>
-        Directory.EnumerateFileSystemEntries(directory, "*", SearchOption.AllDirectories).Select(path => Path.GetRelativePath(directory, path)).Order(StringComparer.Ordinal);
+        Directory.EnumerateFileSystemEntries(directory, "*", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(directory, path).Replace('\\', '/')).Order(StringComparer.Ordinal);
 }

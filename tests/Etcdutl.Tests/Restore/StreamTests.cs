@@ -73,6 +73,7 @@ public sealed class StreamTests : IDisposable
             await File.WriteAllBytesAsync(_folder.Combine("s.gz"), bytes);
             return await Tool.RunAsync([.. command, _folder.Combine("s.gz")]);
         }
+        OsKind.Unix.Require("/dev/fd");
         using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
         using var readingEnd = pipe.ClientSafePipeHandle;
         string path = $"/dev/fd/{pipe.GetClientHandleAsString()}";

@@ -177,7 +177,8 @@ internal sealed class PendingWrites
         lock (_gate)
         {
             Invariant.Holds(
-                !IsInEntry || _entryThread != Environment.CurrentManagedThreadId, "a commit inside an entry would wait for itself");
+                !IsInEntry || _isAbandoned || _entryThread != Environment.CurrentManagedThreadId,
+                "a commit inside an entry would wait for itself");
             _sealersWaiting++;
             while (IsInEntry && !_isAbandoned)
                 Monitor.Wait(_gate);

@@ -243,6 +243,15 @@ public class BatchingBackendTests
     }
 
     [Fact]
+    public void CommitNow_AfterAStopInsideAnEntry_SaysThatTheMemberHasStopped()
+    {
+        using BatchingBackend backend = Open(NewDisk());
+        backend.BeginApply(1, 1);
+        backend.Abandon();
+        Assert.Contains("has stopped", Assert.Throws<IOException>(() => backend.CommitNow()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void BeginApply_EntryThatIsInTheDatabase_IsRefused()
     {
         using BatchingBackend backend = Open(NewDisk());

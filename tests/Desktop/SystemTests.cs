@@ -83,7 +83,7 @@ public abstract class SystemTests(StandIn system)
         await WriteAsync(member, "kept");
         member.Kill();
 
-        Tool("etcdutl", "recover", "--yes", $"--data-dir={system.PathFor(member.Data)}", $"--initial-advertise-peer-urls={member.PeerUrl}");
+        Tool("etcdutl", "recover", "--yes", $"{system.PathFor(member.Data)}:{system.PathFor(member.Data + "/member/wal")}");
         member.Start();
 
         Assert.Single(Directory.GetDirectories(member.Data, "member.before-restore-*"));

@@ -87,8 +87,12 @@ internal sealed class SurvivorSet
                 $"{word} is a file, not a data directory",
                 "give settings with --config-file or --env-file; for a snapshot, use `etcdutl restore`");
         }
-        return !Directory.Exists(word) && word.Split(':') is [{ Length: > 0 } data, { Length: > 0 } wal]
-            ? new Place(Path.GetFullPath(data), Path.GetFullPath(wal))
+        int colon = FindColon(word);
+        return !Directory.Exists(word) && colon > 0 && word[(colon + 1)..] is { Length: > 0 } wal && FindColon(wal) < 0
+            ? new Place(Path.GetFullPath(word[..colon]), Path.GetFullPath(wal))
             : new Place(Path.GetFullPath(word), "");
+
+        // That of a drive separates nothing.
+        static int FindColon(string path) => path.IndexOf(':', Path.GetPathRoot(path.AsSpan()).Length);
     }
 }

@@ -364,7 +364,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
         catch (Exception failure)
         {
             replaced?.Dispose();
-            Fail(failure);
+            // A copy that could not take the name has changed nothing.
+            if (writer is null || failure is not FileInUseException || !File.Files.FileExists(newFile))
+                Fail(failure);
             throw;
         }
     }

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Files;
+
 namespace Etcd.Foundation.Platform;
 
 /// <summary>Waits for virus scanners, indexers and backups, which open new files for a moment and keep everybody else from them.</summary>
@@ -22,8 +24,10 @@ internal static class OtherPrograms
             {
                 return change();
             }
-            catch (IOException busy) when (busy.HResult is FileInUse or FolderInUse && waited < PatienceMilliseconds)
+            catch (IOException busy) when (busy.HResult is FileInUse or FolderInUse)
             {
+                if (waited >= PatienceMilliseconds)
+                    throw new FileInUseException(busy);
                 Thread.Sleep(PauseMilliseconds);
             }
         }

@@ -51,6 +51,17 @@ public sealed unsafe class FilesInUseTests : IDisposable
         Assert.Equal(1, *map.Pointer);
     }
 
+    [Fact]
+    public void Delete_OfAReadOnlyFile_LeavesNoCopy()
+    {
+        Create("db", 1).Dispose();
+        File.SetAttributes(_folder.Combine("db"), FileAttributes.ReadOnly);
+
+        s_files.DeleteFile(_folder.Combine("db"));
+
+        Assert.Empty(Directory.GetFiles(_folder.Path));
+    }
+
     [Theory]
     [InlineData(FileLockKind.FlockExclusive)]
     [InlineData(FileLockKind.OpenFileDescription)]

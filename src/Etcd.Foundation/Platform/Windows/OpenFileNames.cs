@@ -116,6 +116,7 @@ internal static class OpenFileNames
     {
         try
         {
+            File.SetAttributes(path, FileAttributes.Normal); // A read-only file would stay.
             File.OpenHandle(path, FileMode.Open, FileAccess.Read, WindowsFiles.ShareAll, FileOptions.DeleteOnClose).Dispose();
         }
         catch (Exception inUse) when (inUse is IOException or UnauthorizedAccessException)

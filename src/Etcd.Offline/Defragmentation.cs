@@ -25,6 +25,7 @@ public sealed class Defragmentation(IFileSystem files, OfflineDatabase databases
         try
         {
             files.DeleteFile(copy);
+            CreateWithSameRights(path, copy);
             database.CompactTo(copy, cancellation: cancellationToken);
             files.Rename(copy, path);
             files.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
@@ -39,5 +40,20 @@ public sealed class Defragmentation(IFileSystem files, OfflineDatabase databases
         }
         using BoltDatabase compact = databases.Write(path);
         return (before, compact.Statistics);
+    }
+
+    /// <summary>A copy that belongs to root would keep the member from starting. The file is new, so that no link can make root
+    /// give another one away.</summary>
+    private void CreateWithSameRights(string path, string copy)
+    {
+        using IFile old = files.OpenFile(path, FileOpenMode.Read), fresh = files.OpenFile(copy, FileOpenMode.CreateNew);
+        try
+        {
+            fresh.CopyRightsOf(old);
+        }
+        catch (Exception denied) when (denied is IOException or UnauthorizedAccessException)
+        {
+            // Compat: a user who may not give the file away keeps it, as with Go's tool.
+        }
     }
 }

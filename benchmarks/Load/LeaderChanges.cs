@@ -1,6 +1,5 @@
 using System.Globalization;
 using Etcd.Client;
-using Etcd.Foundation.Platform;
 
 namespace Etcd.Benchmarks.Load;
 

@@ -120,7 +120,8 @@ public static class ProcessEnd
     private static void EndAtDeadline()
     {
         const int FeedMilliseconds = 1000;
-        HeapWatchdog? watchdog = HeapWatchdog.TryCreate(s_exit!.Function, BrokenStatus, leastSeconds: 10 + (2 * Environment.ProcessorCount));
+        HeapWatchdog? watchdog =
+            HeapWatchdog.TryCreate(s_exit!.Function, BrokenStatus, leastSeconds: 10 + (2 * Environment.ProcessorCount));
         while (true)
         {
             watchdog?.Feed();
@@ -129,6 +130,7 @@ public static class ProcessEnd
                 break;
             s_deadlineMoved!.WaitOne((int)Math.Min(left, FeedMilliseconds));
         }
-        s_exit.Exit(BrokenStatus, "{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
+        s_exit.Exit(
+            BrokenStatus, "{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
     }
 }

@@ -39,7 +39,7 @@ internal sealed class SnapshotTarget : IDisposable
         try
         {
             // Renaming a file over a device or a named pipe would remove it.
-            if (FileStatus.Read(path) is { IsStream: true })
+            if (FileStatus.IsStreamAt(path))
             {
                 var pipe = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
                 return new SnapshotTarget(path, part: null, pipe, new ByteWriter(pipe));
@@ -96,7 +96,7 @@ internal sealed class SnapshotTarget : IDisposable
     {
         try
         {
-            _output?.Flush();
+            _output?.FlushOrExit();
             if (_part is null)
                 return _streamed;
             _part.SetLength(_length);

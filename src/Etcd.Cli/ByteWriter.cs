@@ -1,4 +1,5 @@
 using Etcd.Cli.Text;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Cli;
 
@@ -40,6 +41,17 @@ public sealed class ByteWriter(Stream target)
             FlushBuffer();
             target.Flush();
         }
+    }
+
+    /// <summary>Flushes, for a command that never ends by itself, or whose output is of use only as a whole.</summary>
+    /// <exception cref="ExitException">Nobody reads the pipe. Compat: the code is what a shell shows when SIGPIPE ends Go's tools.
+    /// </exception>
+    public void FlushOrExit()
+    {
+        const int BrokenPipe = 141;
+        Flush();
+        if (StandardStream.HasLostReader(target))
+            throw new ExitException(BrokenPipe, "");
     }
 
     private void FlushBuffer()

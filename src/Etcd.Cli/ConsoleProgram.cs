@@ -24,7 +24,17 @@ public static class ConsoleProgram
             IsErrorOnScreen = static () => !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb",
             IsInputTyped = static () => !Console.IsInputRedirected,
         };
-        return await run(RawArguments.Restore(arguments), terminal, interruption);
+        try
+        {
+            return await run(RawArguments.Restore(arguments), terminal, interruption);
+        }
+        catch (IOException failure)
+        {
+            // The last flush can fail after a command has handled its own errors.
+            terminal.Error.WriteLine($"Error: {failure.Message}");
+            terminal.Error.Flush();
+            return ExitCode.Error;
+        }
     }
 
     private static Dictionary<string, string> ReadEnvironment()

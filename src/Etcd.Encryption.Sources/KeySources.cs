@@ -62,7 +62,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
         try
         {
             return source.StartsWith(KeyPath.Scheme, StringComparison.Ordinal) && KeyPath.Resolve(source, environment) is var path
-                && FileStatus.Read(path) is not { IsStream: true } && new KeyFileSource(path).IsRecoveryKey();
+                && !FileStatus.IsStreamAt(path) && new KeyFileSource(path).IsRecoveryKey();
         }
         catch (KeyException)
         {

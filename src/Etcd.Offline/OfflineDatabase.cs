@@ -57,7 +57,7 @@ public sealed class OfflineDatabase(IFileSystem files, TimeSpan? lockTimeout, Ca
     {
         if (!files.FileExists(path))
             throw new OfflineException(files.DirectoryExists(path) ? $"open {path}: is a directory" : $"open {path}: no such file or directory");
-        if (FileStatus.Read(path) is { IsStream: true })
+        if (FileStatus.IsStreamAt(path))
             throw new OfflineException($"open {path}: not a regular file", "this command cannot read a pipe: save it to a file first");
         try
         {

@@ -52,7 +52,7 @@ public sealed class SnapshotFile : IDisposable
             return new SnapshotFile(path, new Reader((buffer, _) => standardInput.Read(buffer)), source: null);
         if (!files.FileExists(path))
             throw new OfflineException(files.DirectoryExists(path) ? $"read {path}: is a directory" : $"open {path}: no such file or directory");
-        if (FileStatus.Read(path) is { IsStream: true })
+        if (FileStatus.IsStreamAt(path))
         {
             var pipe = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
             return new SnapshotFile(path, new Reader((buffer, _) => pipe.Read(buffer)), pipe);

@@ -1,3 +1,5 @@
+using Etcd.TestKit;
+
 namespace Desktop;
 
 public sealed class WindowsTests(Wine wine) : SystemTests(wine), IClassFixture<Wine>
@@ -27,5 +29,18 @@ public sealed class WindowsTests(Wine wine) : SystemTests(wine), IClassFixture<W
 
             Assert.Empty(Directory.GetFiles(member.Data, "*.etcd-*", SearchOption.AllDirectories));
         }
+    }
+
+    [Fact]
+    public async Task Snapshot_SavedToADevice_IsWrittenAsAStream()
+    {
+        using var member = new DesktopMember(Machine);
+        member.Start();
+        await WriteAsync(member, "any");
+
+        ToolResult saved = Machine.Run(
+            OurProgram.Jit("etcdctl"), $"--endpoints={member.Url}", "--dial-timeout=3m", "snapshot", "save", "NUL").Succeeded();
+
+        Assert.DoesNotContain("NUL.part", saved.Error, StringComparison.Ordinal);
     }
 }

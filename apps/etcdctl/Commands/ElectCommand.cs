@@ -41,7 +41,7 @@ internal static class ElectCommand
             await foreach (RangeResponse leader in election.ObserveAsync(invocation.Interrupted))
             {
                 invocation.Printer.Get(leader);
-                invocation.Terminal.Out.Flush();
+                invocation.Terminal.Out.FlushOrExit();
             }
         }
         catch (OperationCanceledException)

@@ -139,7 +139,7 @@ internal static class WatchCommand
             if (response.Events.Count == 0)
                 invocation.Terminal.Out.WriteLine($"progress notify: {response.Header.Revision}");
             invocation.Printer.Watch(new WatchReport(response.Header, response.Events));
-            invocation.Terminal.Out.Flush();
+            invocation.Terminal.Out.FlushOrExit();
         }
     }
 

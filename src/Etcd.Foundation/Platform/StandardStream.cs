@@ -10,4 +10,7 @@ public static class StandardStream
     public static Stream OpenOutput() => OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(1);
 
     public static Stream OpenError() => OperatingSystem.IsWindows() ? Console.OpenStandardError() : new DescriptorStream(2);
+
+    /// <summary>Whether the last write went to a pipe that nobody reads. On Windows, .NET does not say.</summary>
+    public static bool HasLostReader(Stream output) => Os.IsUnix && output is DescriptorStream { HasLostReader: true };
 }

@@ -187,7 +187,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
     private static void CheckTokenKeys(ServerOptions next)
     {
         // A pipe cannot be read twice.
-        if (!TokenKeysOf(next).Any(static path => FileStatus.Read(path) is { IsStream: true }))
+        if (!TokenKeysOf(next).Any(static path => FileStatus.IsStreamAt(path)))
             TokenSetting.Check(next.AuthToken, next.KeyProtection, Logger.None);
     }
 

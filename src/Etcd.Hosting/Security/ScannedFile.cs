@@ -19,7 +19,7 @@ internal sealed class ScannedFile
         _name = Path.GetFileName(path);
         try
         {
-            _content = FileStatus.Read(path) is { IsStream: true } ? null : SmallFile.Read(path, MaxBytes, out _);
+            _content = FileStatus.IsStreamAt(path) ? null : SmallFile.Read(path, MaxBytes, out _);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

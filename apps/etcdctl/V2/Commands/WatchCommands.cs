@@ -41,7 +41,7 @@ internal static class WatchCommands
             if (run.Flags.IsOn("recursive"))
                 run.Terminal.Out.Write($"[{change.Action}] {change.Node.Key}\n");
             V2ResponsePrinter.Print(run, change);
-            run.Terminal.Out.Flush();
+            run.Terminal.Out.FlushOrExit();
         }
         while (run.Flags.IsOn("forever"));
     }

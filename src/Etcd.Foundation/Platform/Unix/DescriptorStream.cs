@@ -14,6 +14,8 @@ internal sealed class DescriptorStream : SequentialStream
 
     public DescriptorStream(int descriptor) => _descriptor = descriptor;
 
+    public bool HasLostReader { get; private set; }
+
     public override bool CanRead => _descriptor == 0;
 
     public override bool CanWrite => _descriptor != 0;
@@ -45,10 +47,11 @@ internal sealed class DescriptorStream : SequentialStream
             nint count;
             fixed (byte* bytes = buffer)
                 count = Libc.write(_descriptor, bytes, buffer.Length); // No more than the buffer holds.
+            HasLostReader = count < 0 && Errno.Last == Errno.BrokenPipe;
+            if (HasLostReader)
+                return;
             if (count >= 0)
                 buffer = buffer[(int)count..];
-            else if (Marshal.GetLastPInvokeError() == Errno.BrokenPipe)
-                return;
             else
                 PassOrThrow("write");
         }

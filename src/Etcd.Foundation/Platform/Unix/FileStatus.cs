@@ -36,6 +36,11 @@ public readonly unsafe record struct FileStatus(uint UserId, int Mode)
     public static FileStatus? Read(string path) =>
         Os.IsLinux ? Read(CurrentDirectory, path, 0) : Os.IsUnix ? RuntimeStat.Read(path) : null;
 
+    /// <summary>As <see cref="IsStream"/>, and also for the devices and pipes of Windows, such as <c>NUL</c>.</summary>
+    public static bool IsStreamAt(string path) => Os.IsUnix
+        ? Read(path) is { IsStream: true }
+        : !string.IsNullOrWhiteSpace(path) && Path.GetFullPath(path) is ['\\', '\\', '.', '\\', _, not ':', ..];
+
     /// <summary>What tells a file or folder from a copy under the same name.</summary>
     /// <returns>Null if it is not there, or the system does not say.</returns>
     public static (ulong Device, ulong Inode)? IdentityOf(string path) => IdentityOf(CurrentDirectory, path, 0);

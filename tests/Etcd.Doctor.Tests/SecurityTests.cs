@@ -77,6 +77,11 @@ public sealed class SecurityTests
     }
 
     [Fact]
+    public void Audit_OutsideLinux_AdvisesNoFlagThatWouldStopTheStart() => Assert.Equal(
+        "run the member on Linux",
+        Item(With(static r => (r.Audit, r.Process.IsOutsideLinux) = (null, true)), "audit").Observations[0].Fix?.Advice);
+
+    [Fact]
     public void PasswordPorts_AreClosedByTheChartsValues() => Assert.Contains(
         "passwordSecret", Item(With(static r => r.Client.RequiresCertificate = false), "client-cert-auth").Observations[0].Fix?.Advice,
         StringComparison.Ordinal);

@@ -30,6 +30,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
         User = FileStatus.CurrentUser,
         ConfigFile = options.ConfigFile.Length > 0 ? Path.GetFullPath(options.ConfigFile) : "",
         OpensslVersion = OpenSslLibrary.Version?.ToString() ?? "",
+        IsOutsideLinux = !Os.IsLinux,
         // systemd sets the first for every unit, and packaging/etcd.service sets the second.
         IsPackagedService = options.OwnsProcess
             && Environment.GetEnvironmentVariable("INVOCATION_ID") is not null

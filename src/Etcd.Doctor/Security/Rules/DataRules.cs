@@ -24,6 +24,7 @@ internal static class DataRules
     private static IReadOnlyList<Observation> IsAudited(Inspection cluster) => cluster.Each(
         report => report.Audit switch
         {
+            null when report.Process.IsOutsideLinux => Failed("its system has no audit log", new Fix("run the member on Linux")),
             null => Failed("--audit-log-path is not set", AddAuditLog(report.Process)),
             { Problem.Length: > 0 } audit => Failed(
                 $"it cannot write {audit.Path}: {audit.Problem}",

@@ -9,7 +9,8 @@ namespace Etcd.Doctor.Security.Rules;
 /// warning.</remarks>
 internal static class StolenDiskRule
 {
-    private const string ProtectKeys = "encrypt the private keys: with --seal-keys on a managed member, or else --key-password-file";
+    private const string ProtectKeys =
+        "encrypt the private keys: with --seal-keys on a managed member under Linux, or else --key-password-file";
 
     private static readonly (Kind Kind, string Effect, string Fix)[] s_kinds =
     [

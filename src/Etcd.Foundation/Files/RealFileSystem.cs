@@ -6,6 +6,9 @@ namespace Etcd.Foundation.Files;
 /// <summary>The machine's own disk.</summary>
 public sealed class RealFileSystem : IFileSystem
 {
+    /// <summary>What Windows' side appends to the name of a file in use while it replaces that file.</summary>
+    public const string ReplacedSuffix = ".etcd-replaced";
+
     public static RealFileSystem Instance { get; } = new();
 
     public bool MovesDirectoriesInUse => Os.IsUnix;

@@ -85,8 +85,10 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
         string received = snapshots.DatabasePath(Start.Index);
         if (AppliedIndex < Start.Index && !files.FileExists(received))
         {
+            string aside = options.DatabasePath + RealFileSystem.ReplacedSuffix;
             return FoundDamage.OfMissingDatabase(Start.Index, files.FileExists(options.DatabasePath)
                 ? $"{options.DatabasePath} is older than the snapshot at index {Start.Index} and {received} is missing"
+                : files.FileExists(aside) ? $"a kill on Windows has left {options.DatabasePath} under the name {aside}"
                 : $"{options.DatabasePath} is missing");
         }
         if (LacksSnapshot && Snapshot is null && marks.HasV2Keys)

@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Foundation.Platform;
 
@@ -11,7 +12,7 @@ namespace Etcd.Foundation.Platform;
 [SupportedOSPlatform("windows")]
 internal static class OpenFileNames
 {
-    private const string Replaced = ".etcd-replaced", Deleted = ".etcd-deleted";
+    private const string Replaced = RealFileSystem.ReplacedSuffix, Deleted = ".etcd-deleted";
 
     /// <summary>Keeps other threads from undoing a replacement that is under way.</summary>
     private static readonly Lock s_gate = new();

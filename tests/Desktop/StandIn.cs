@@ -25,6 +25,10 @@ public class StandIn : IDisposable
     public ToolResult Run(string program, params IEnumerable<string> arguments) => RealTool.Run(
         "/usr/bin/env", [.. CommandFor(program), .. arguments], directory: NewFolder(), environment: Variables, limit: 4 * Wait.Limit);
 
+    /// <param name="script">For bash on Linux, in which <c>"$@"</c> starts the program.</param>
+    public ToolResult RunInShell(string script, string program) =>
+        RealTool.Run("bash", ["-c", script, "bash", .. CommandFor(program)], environment: Variables, limit: Wait.Limit);
+
     /// <summary>Starts our server, whose output is appended to a file.</summary>
     public (Daemon Server, int ProcessId) Start(string log, params IEnumerable<string> arguments)
     {

@@ -106,6 +106,21 @@ public abstract class SystemTests(StandIn system)
         await RequireAsync(first, "kept");
     }
 
+    [Fact]
+    public async Task Output_ThatCannotBeDelivered_EndsTheCommandWithAnError()
+    {
+        using var member = new DesktopMember(system);
+        member.Start();
+        await WriteAsync(member, "more than a pipe holds");
+        string etcdctl = $"set -o pipefail; \"$@\" --endpoints={member.Url} --dial-timeout=3m --command-timeout=3m";
+        int Run(string command) => system.RunInShell($"{etcdctl} {command}", OurProgram.Jit("etcdctl")).ExitCode;
+
+        Assert.Equal(141, Run("snapshot save - | true"));
+        Assert.Equal(141, Run("watch --prefix --rev=1 k | true"));
+        Assert.Equal(1, Run("get --keys-only k1 >/dev/full"));
+        Assert.Equal(0, Run("get --prefix k | true"));
+    }
+
     [Theory]
     [InlineData("--socket-reuse-port")]
     [InlineData("--memory-mlock")]

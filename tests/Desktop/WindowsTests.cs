@@ -32,6 +32,14 @@ public sealed class WindowsTests(Wine wine) : SystemTests(wine), IClassFixture<W
     }
 
     [Fact]
+    public void Console_ShowsLettersOutsideItsCodePage()
+    {
+        const string InTerminal = """SHELL=/bin/sh script -qc "stty cols 100 rows 30; '$1' '$2' Größe" /dev/null""";
+
+        Assert.Contains("\"Größe\"", Machine.RunInShell(InTerminal, OurProgram.Jit("etcdctl")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Snapshot_SavedToADevice_IsWrittenAsAStream()
     {
         using var member = new DesktopMember(Machine);

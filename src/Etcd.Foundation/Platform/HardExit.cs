@@ -24,13 +24,12 @@ internal sealed unsafe class HardExit
     /// <param name="lastLine">For the standard error.</param>
     public void Exit(int status, ReadOnlySpan<byte> lastLine)
     {
-        const int StandardError = 2, WindowsStandardError = -12, ThisProcess = -1;
+        const int StandardError = 2, ThisProcess = -1;
         fixed (byte* bytes = lastLine)
         {
             if (OperatingSystem.IsWindows())
             {
-                int written;
-                _ = Kernel32.WriteFile(Kernel32.GetStdHandle(WindowsStandardError), bytes, lastLine.Length, &written, 0);
+                _ = Kernel32.WriteFile(Kernel32.GetStdHandle(WindowsOutput.Error), lastLine, lastLine.Length, out _, 0);
                 _ = Kernel32.TerminateProcess(ThisProcess, status);
             }
             else

@@ -7,10 +7,12 @@ public static class StandardStream
 {
     public static Stream OpenInput() => OperatingSystem.IsWindows() ? Console.OpenStandardInput() : new DescriptorStream(0);
 
-    public static Stream OpenOutput() => OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(1);
+    public static Stream OpenOutput() => OperatingSystem.IsWindows() ? new WindowsOutput(WindowsOutput.Output) : new DescriptorStream(1);
 
-    public static Stream OpenError() => OperatingSystem.IsWindows() ? Console.OpenStandardError() : new DescriptorStream(2);
+    public static Stream OpenError() => OperatingSystem.IsWindows() ? new WindowsOutput(WindowsOutput.Error) : new DescriptorStream(2);
 
-    /// <summary>Whether the last write went to a pipe that nobody reads. On Windows, .NET does not say.</summary>
-    public static bool HasLostReader(Stream output) => Os.IsUnix && output is DescriptorStream { HasLostReader: true };
+    /// <summary>Whether the last write went to a pipe that nobody reads.</summary>
+    public static bool HasLostReader(Stream output) => OperatingSystem.IsWindows()
+        ? output is WindowsOutput { HasLostReader: true }
+        : output is DescriptorStream { HasLostReader: true };
 }

@@ -25,8 +25,14 @@ internal static unsafe partial class Kernel32
     [LibraryImport("kernel32")]
     public static partial nint GetStdHandle(int stream);
 
+    [LibraryImport("kernel32", SetLastError = true)]
+    public static partial int WriteFile(nint file, ReadOnlySpan<byte> bytes, int count, out int written, nint place);
+
     [LibraryImport("kernel32")]
-    public static partial int WriteFile(nint file, byte* bytes, int count, int* written, nint place);
+    public static partial int GetConsoleMode(nint console, out uint mode);
+
+    [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
+    public static partial int WriteConsoleW(nint console, ReadOnlySpan<char> text, int count, out int written, nint reserved);
 
     [LibraryImport("kernel32")]
     public static partial int TerminateProcess(nint process, int status);

@@ -1,0 +1,54 @@
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using System.Text;
+using Etcd.Foundation.Files;
+
+namespace Etcd.Foundation.Platform;
+
+/// <summary>The standard output or error on Windows. A console gets UTF-16, because it would read UTF-8 in its own code page.</summary>
+/// <remarks>.NET's console stream would also hide that a pipe has lost its reader.</remarks>
+[SupportedOSPlatform("windows")]
+internal sealed class WindowsOutput : SequentialStream
+{
+    public const int Output = -11, Error = -12; // STD_OUTPUT_HANDLE, STD_ERROR_HANDLE
+
+    private readonly nint _handle;
+
+    /// <summary>Keeps a character that two writes have split. Null unless the handle is a console.</summary>
+    private readonly Decoder? _decoder;
+
+    public WindowsOutput(int stream)
+    {
+        _handle = Kernel32.GetStdHandle(stream);
+        _decoder = Kernel32.GetConsoleMode(_handle, out _) != 0 ? Encoding.UTF8.GetDecoder() : null;
+    }
+
+    public bool HasLostReader { get; private set; }
+
+    public override bool CanWrite => true;
+
+    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+    /// <inheritdoc cref="DescriptorStream.Write(ReadOnlySpan{byte})"/>
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        // A desktop program has no such handle.
+        const int InvalidHandle = 6, BrokenPipe = 109, PipeIsClosing = 232, PipeNotConnected = 233;
+        while (!buffer.IsEmpty && TryWritePart(buffer, out int written))
+            buffer = buffer[written..];
+        if (buffer.IsEmpty)
+            return;
+        HasLostReader = Marshal.GetLastPInvokeError() is InvalidHandle or BrokenPipe or PipeIsClosing or PipeNotConnected;
+        if (!HasLostReader)
+            throw Kernel32.Failure("write", "output");
+    }
+
+    private bool TryWritePart(ReadOnlySpan<byte> bytes, out int written)
+    {
+        if (_decoder is null)
+            return Kernel32.WriteFile(_handle, bytes, bytes.Length, out written, 0) != 0;
+        Span<char> text = stackalloc char[1024];
+        _decoder.Convert(bytes, text, flush: false, out written, out int length, out _);
+        return length == 0 || Kernel32.WriteConsoleW(_handle, text, length, out _, 0) != 0;
+    }
+}

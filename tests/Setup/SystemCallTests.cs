@@ -8,6 +8,7 @@ public sealed partial class SystemCallTests
     /// <summary>The system calls of the C library's functions that have another name, on one architecture or on all.</summary>
     private static readonly Dictionary<string, string[]> s_callsOf = new(StringComparer.Ordinal)
     {
+        ["__libc_current_sigrtmin"] = [],
         ["_exit"] = ["exit_group"],
         ["access"] = ["faccessat"],
         ["chmod"] = ["fchmodat"],

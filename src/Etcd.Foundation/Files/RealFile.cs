@@ -9,32 +9,31 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
     private static readonly byte[] s_zeroPage = new byte[Environment.SystemPageSize];
 
-    private readonly SafeFileHandle _handle = handle;
     private readonly FileUse _use = new(handle);
     private FileLockKind? _lock;
 
-    public SafeFileHandle Handle => _handle;
+    public SafeFileHandle Handle { get; } = handle;
 
     public string Path { get; } = path;
 
-    public long Length => RandomAccess.GetLength(_handle);
+    public long Length => RandomAccess.GetLength(Handle);
 
     /// <summary>Whether <see cref="Path"/> still leads to this file; true if the system does not say.</summary>
-    public bool HasItsName => FileStatus.IsAt(_handle, Path);
+    public bool HasItsName => FileStatus.IsAt(Handle, Path);
 
     public bool ResizesUnderMaps => Os.IsUnix;
 
-    public bool HasOtherUsers => FileStatus.HasNoName(_handle) && IsOnlyUser == false;
+    public bool HasOtherUsers => FileStatus.HasNoName(Handle) && IsOnlyUser == false;
 
     /// <summary>Whether nobody else has the file open or mapped; null if the kernel does not say that of other processes.</summary>
-    private bool? IsOnlyUser => _use.IsOnlyOne ? Os.Files.IsOnlyDescriptor(_handle) : false;
+    private bool? IsOnlyUser => _use.IsOnlyOne ? Os.Files.IsOnlyDescriptor(Handle) : false;
 
     public int Read(long offset, Span<byte> buffer)
     {
         int total = 0;
         while (total < buffer.Length)
         {
-            int read = RandomAccess.Read(_handle, buffer[total..], offset + total);
+            int read = RandomAccess.Read(Handle, buffer[total..], offset + total);
             if (read == 0)
                 break;
             total += read;
@@ -44,7 +43,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public int ReadUncached(long offset, Span<byte> buffer)
     {
-        using SafeFileHandle? direct = Os.Files.TryReopenDirect(_handle);
+        using SafeFileHandle? direct = Os.Files.TryReopenDirect(Handle);
         try
         {
             if (direct is not null && RandomAccess.Read(direct, buffer, offset) == buffer.Length)
@@ -57,7 +56,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         return Read(offset, buffer);
     }
 
-    public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(_handle, bytes, offset);
+    public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(Handle, bytes, offset);
 
     // Page by page, because Linux caches a large write as one large folio, and counts all of that as written at each later sync.
     public void WriteZeros(long offset, int length)
@@ -69,36 +68,36 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
+    public void SetLength(long length) => RandomAccess.SetLength(Handle, length);
 
     public void Preallocate(long length)
     {
         if (Length < length)
-            Os.Files.Preallocate(_handle, length);
+            Os.Files.Preallocate(Handle, length);
     }
 
     public void SyncData()
     {
         ThreadRules.AssertMayBlock("a file is synced");
-        Os.Files.SyncData(_handle, Path);
+        Os.Files.SyncData(Handle, Path);
     }
 
     public void Sync()
     {
         ThreadRules.AssertMayBlock("a file is synced");
-        Os.Files.Sync(_handle, Path);
+        Os.Files.Sync(Handle, Path);
     }
 
     public bool TryLock(FileLockKind kind)
     {
         // On Windows, a second lock would conflict with the first.
-        if (_lock != kind && !Os.Files.TryLock(_handle, kind, Path))
+        if (_lock != kind && !Os.Files.TryLock(Handle, kind, Path))
             return false;
         _lock = kind;
         return true;
     }
 
-    public IFileMapping Map(long length) => Os.Files.Map(_handle, length, Path);
+    public IFileMapping Map(long length) => Os.Files.Map(Handle, length, Path);
 
     public void CopyRightsOf(IFile other)
     {
@@ -111,7 +110,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         // Only the end: pages that are mapped stay, and every call would visit them all again.
         const long RecentBytes = 32 << 20;
         if (finalBytes > PageCache.Bytes)
-            PageCache.Evict(_handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
+            PageCache.Evict(Handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
     public void DropCache(long offset, long length) => Os.Files.DropCache(this, offset, length);
@@ -119,7 +118,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     public void FreeSlowly(CancellationToken hurry)
     {
         const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
-        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || IsOnlyUser != true)
+        if (Length <= PieceBytes || !FileStatus.HasNoName(Handle) || IsOnlyUser != true)
             return;
         // A power cut must not bring half of it back.
         Os.Files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!);
@@ -133,9 +132,9 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     public void Dispose()
     {
         // Closing is not enough while another thread starts a process: until its exec, the child shares the descriptor and its lock.
-        if (_lock is { } kind && !_handle.IsClosed)
-            Os.Files.Unlock(_handle, kind);
-        _handle.Dispose();
+        if (_lock is { } kind && !Handle.IsClosed)
+            Os.Files.Unlock(Handle, kind);
+        Handle.Dispose();
         _use.Dispose();
     }
 }

@@ -13,25 +13,25 @@ internal static class CacheDrop
     /// <summary>The size of a large page, which the kernel keeps if a range covers it only in part.</summary>
     private const int PartBytes = 2 << 20;
 
-    public static void Run(RealFile file, SafeFileHandle handle, long offset, long length)
+    public static void Run(RealFile file, long offset, long length)
     {
         byte[] cached = GC.AllocateUninitializedArray<byte>(PartBytes);
         long first = offset / PartBytes * PartBytes, end = first;
         // Before the first read, whose read-ahead would make the preallocated rest of a file count as data.
-        while (end < offset + length && MayHaveDataFrom(handle, end))
+        while (end < offset + length && MayHaveDataFrom(file.Handle, end))
             end += PartBytes;
         for (long start = first; start < end; start += PartBytes)
         {
             try
             {
                 int bytes = file.Read(start, cached);
-                PageCache.Evict(handle, start, PartBytes);
+                PageCache.Evict(file.Handle, start, PartBytes);
                 RewriteUnreadable(file, start, cached.AsSpan(0, bytes));
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
                 // The caller's own read of these bytes reports it.
-                PageCache.Evict(handle, start, PartBytes);
+                PageCache.Evict(file.Handle, start, PartBytes);
             }
         }
     }

@@ -80,7 +80,7 @@ internal sealed unsafe class LinuxFiles : UnixFiles
     public override void DropCache(RealFile file, long offset, long length)
     {
         if (Environment.Is64BitProcess)
-            CacheDrop.Run(file, file.Handle, offset, Math.Min(length, file.Length - offset));
+            CacheDrop.Run(file, offset, Math.Min(length, file.Length - offset));
     }
 
     public override long? FreeBytes(string directory) => Environment.Is64BitProcess ? FreeSpace.Of(directory) : base.FreeBytes(directory);

@@ -50,7 +50,7 @@ public sealed class ByteWriter(Stream target)
     {
         const int BrokenPipe = 141;
         Flush();
-        if (StandardStream.HasLostReader(target))
+        if (target is StandardStream { HasLostReader: true })
             throw new ExitException(BrokenPipe, "");
     }
 

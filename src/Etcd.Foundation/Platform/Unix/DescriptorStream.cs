@@ -1,20 +1,17 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
-using Etcd.Foundation.Files;
 
 namespace Etcd.Foundation.Platform;
 
 /// <summary>Reads or writes one of the three standard descriptors.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class DescriptorStream : SequentialStream
+internal sealed class DescriptorStream : StandardStream
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(1);
 
     private readonly int _descriptor;
 
     public DescriptorStream(int descriptor) => _descriptor = descriptor;
-
-    public bool HasLostReader { get; private set; }
 
     public override bool CanRead => _descriptor == 0;
 
@@ -36,10 +33,6 @@ internal sealed class DescriptorStream : SequentialStream
         }
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    /// <summary>Writes everything. What nobody reads any more (<c>etcdctl … | head</c>) is dropped, as console streams do.</summary>
-    /// <exception cref="IOException">The system refuses, for example because the disk behind a redirection is full.</exception>
     public override unsafe void Write(ReadOnlySpan<byte> buffer)
     {
         while (!buffer.IsEmpty)

@@ -1,14 +1,13 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Text;
-using Etcd.Foundation.Files;
 
 namespace Etcd.Foundation.Platform;
 
 /// <summary>The standard output or error on Windows. A console gets UTF-16, because it would read UTF-8 in its own code page.</summary>
 /// <remarks>.NET's console stream would also hide that a pipe has lost its reader.</remarks>
 [SupportedOSPlatform("windows")]
-internal sealed class WindowsOutput : SequentialStream
+internal sealed class WindowsOutput : StandardStream
 {
     public const int Output = -11, Error = -12; // STD_OUTPUT_HANDLE, STD_ERROR_HANDLE
 
@@ -23,13 +22,8 @@ internal sealed class WindowsOutput : SequentialStream
         _decoder = Kernel32.GetConsoleMode(_handle, out _) != 0 ? Encoding.UTF8.GetDecoder() : null;
     }
 
-    public bool HasLostReader { get; private set; }
-
     public override bool CanWrite => true;
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    /// <inheritdoc cref="DescriptorStream.Write(ReadOnlySpan{byte})"/>
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         // A desktop program has no such handle.

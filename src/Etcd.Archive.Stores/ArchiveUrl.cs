@@ -40,7 +40,7 @@ internal sealed record ArchiveUrl(Cloud? Cloud, string Bucket, string Path)
         string path = Uri.UnescapeDataString(url[FileScheme.Length..]);
         if (!IsAbsolute(path) || path.Any(char.IsControl))
             throw Malformed($"{url} does not name an absolute path", "write three slashes, as in file:///var/backups/etcd");
-        string full = System.IO.Path.GetFullPath(!Os.IsUnix && path is [_, _, ':', ..] ? path[1..] : path);
+        string full = System.IO.Path.GetFullPath(FileUrl.ToLocalPath(path));
         return new ArchiveUrl(null, "", System.IO.Path.TrimEndingDirectorySeparator(full));
     }
 

@@ -41,11 +41,9 @@ internal static partial class KeyPath
         string path = text.StartsWith(Scheme, StringComparison.Ordinal) ? text[Scheme.Length..] : text;
         if (path.StartsWith("//", StringComparison.Ordinal))
             path = path[2..];
-        if (!Os.IsUnix && path is ['/', _, ':', ..])
-            path = path[1..];
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
             throw Invalid.Key("file: is not followed by a path", "write file:/etc/etcd/encryption.key");
-        return path;
+        return FileUrl.ToLocalPath(path);
     }
 
     [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 60_000)]

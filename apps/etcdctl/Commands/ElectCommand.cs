@@ -64,7 +64,7 @@ internal static class ElectCommand
         }
         RangeResponse won = await client.Kv.RangeAsync(KeyRange.One(election.Key), invocation.Interrupted);
         invocation.Printer.Get(won);
-        invocation.Terminal.Out.Flush();
+        invocation.Terminal.Out.FlushOrExit();
         if (await SessionEnd.WaitAsync(session, invocation.Interrupted))
             throw new ExitException(ExitCode.Error, "elect: session expired");
         await SessionEnd.GiveUpAsync(election.ResignAsync);

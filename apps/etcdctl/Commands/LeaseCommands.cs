@@ -89,7 +89,7 @@ internal static class LeaseCommands
         await foreach (LeaseKeepAliveResponse response in client.Lease.KeepAliveAsync(lease, invocation.Interrupted))
         {
             invocation.Printer.KeepAlive(response);
-            invocation.Terminal.Out.Flush();
+            invocation.Terminal.Out.FlushOrExit();
         }
         if (invocation.Printer is SimplePrinter)
             invocation.Terminal.Out.WriteLine($"lease {lease:x16} expired or revoked.");

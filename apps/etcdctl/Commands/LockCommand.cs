@@ -45,7 +45,7 @@ internal static class LockCommand
         if (held.Kvs.Count == 0)
             throw new ExitException(ExitCode.Error, "lock lost on init");
         invocation.Printer.Get(held);
-        invocation.Terminal.Out.Flush();
+        invocation.Terminal.Out.FlushOrExit();
         if (await SessionEnd.WaitAsync(session, invocation.Interrupted))
             throw new ExitException(ExitCode.Error, "session expired");
         await SessionEnd.GiveUpAsync(mutex.UnlockAsync);

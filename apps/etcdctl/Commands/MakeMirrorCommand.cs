@@ -47,18 +47,18 @@ internal static class MakeMirrorCommand
         EtcdClient destination = await invocation.ConnectAsync(destinationSettings);
         EtcdClient source = await invocation.ConnectAsync();
         var mirror = new Mirror(source, destination, destinationSettings, flags, invocation.Terminal);
-        using var reporting = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
-        Task reports = ReportAsync(mirror, invocation.Terminal, reporting.Token);
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
+        Task reports = ReportAsync(mirror, invocation.Terminal, running);
         try
         {
             long revision = flags.Number("rev");
             if (revision <= 0)
-                revision = await mirror.CopyAllAsync(invocation.Interrupted) + 1;
-            await mirror.FollowAsync(revision, invocation.Interrupted);
+                revision = await mirror.CopyAllAsync(running.Token) + 1;
+            await mirror.FollowAsync(revision, running.Token);
         }
         finally
         {
-            await reporting.CancelAsync();
+            await running.CancelAsync();
             await reports;
         }
     }
@@ -82,20 +82,25 @@ internal static class MakeMirrorCommand
         };
     }
 
-    private static async Task ReportAsync(Mirror mirror, Terminal terminal, CancellationToken cancellationToken)
+    /// <param name="running">Cancelled when the reports or the mirror end, which ends the other.</param>
+    private static async Task ReportAsync(Mirror mirror, Terminal terminal, CancellationTokenSource running)
     {
         using var timer = new PeriodicTimer(s_reportEvery);
         try
         {
-            while (await timer.WaitForNextTickAsync(cancellationToken))
+            while (await timer.WaitForNextTickAsync(running.Token))
             {
                 terminal.Out.WriteLine($"{mirror.KeysWritten}");
-                terminal.Out.Flush();
+                terminal.Out.FlushOrExit();
             }
         }
         catch (OperationCanceledException)
         {
             // Mirroring has ended.
+        }
+        finally
+        {
+            await running.CancelAsync();
         }
     }
 

@@ -48,7 +48,7 @@ internal static class HealthCommand
                 return;
             }
             run.Terminal.Out.Write("\nnext check after 10 second...\n\n");
-            run.Terminal.Out.Flush();
+            run.Terminal.Out.FlushOrExit();
             await Task.Delay(s_pause, run.Interrupted);
         }
     }

@@ -26,14 +26,15 @@ internal sealed class WindowsOutput : StandardStream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        // A desktop program has no such handle.
         const int InvalidHandle = 6, BrokenPipe = 109, PipeIsClosing = 232, PipeNotConnected = 233;
         while (!buffer.IsEmpty && TryWritePart(buffer, out int written))
             buffer = buffer[written..];
         if (buffer.IsEmpty)
             return;
-        HasLostReader = Marshal.GetLastPInvokeError() is InvalidHandle or BrokenPipe or PipeIsClosing or PipeNotConnected;
-        if (!HasLostReader)
+        int error = Marshal.GetLastPInvokeError();
+        HasLostReader = error is BrokenPipe or PipeIsClosing or PipeNotConnected;
+        // A service or a desktop program has no such handle. Its output is dropped, and its command goes on.
+        if (!HasLostReader && error != InvalidHandle)
             throw Kernel32.Failure("write", "output");
     }
 

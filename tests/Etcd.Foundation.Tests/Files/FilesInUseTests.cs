@@ -62,6 +62,17 @@ public sealed unsafe class FilesInUseTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
+    [Fact]
+    public void Delete_OfAFileThatItsReaderSharesOnlyForDeletion_LeavesNoCopy()
+    {
+        Create("db", 1).Dispose();
+
+        using (File.OpenHandle(_folder.Combine("db"), FileMode.Open, FileAccess.Read, FileShare.Delete))
+            s_files.DeleteFile(_folder.Combine("db"));
+
+        Assert.Empty(Directory.GetFiles(_folder.Path));
+    }
+
     [Theory]
     [InlineData(FileLockKind.FlockExclusive)]
     [InlineData(FileLockKind.OpenFileDescription)]

@@ -19,7 +19,7 @@ internal static unsafe partial class Kernel32
     public static partial int FlushFileBuffers(SafeFileHandle file);
 
     [LibraryImport("kernel32", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
-    public static partial SafeFileHandle CreateFileW(
+    private static partial SafeFileHandle CreateFileW(
         string path, uint access, FileShare share, nint security, FileMode disposition, uint flags, nint template);
 
     [LibraryImport("kernel32")]
@@ -36,6 +36,14 @@ internal static unsafe partial class Kernel32
 
     [LibraryImport("kernel32")]
     public static partial int TerminateProcess(nint process, int status);
+
+    /// <summary>Opens an existing file or folder with exactly these rights, and shares everything.</summary>
+    /// <returns>An invalid handle if that fails.</returns>
+    public static SafeFileHandle TryOpen(string path, uint access, uint flags)
+    {
+        string withoutLengthLimit = Path.GetFullPath(path) is [_, ':', ..] and var full ? @"\\?\" + full : path;
+        return CreateFileW(withoutLengthLimit, access, WindowsFiles.ShareAll, 0, FileMode.Open, flags, 0);
+    }
 
     public static IOException Failure(string call, string path)
     {

@@ -113,12 +113,14 @@ internal static class OpenFileNames
         }
     }
 
+    /// <summary>Asks only for the right that the rename had, so that a program which has allowed the rename cannot prevent this.</summary>
     private static void DeleteOnClose(string path)
     {
+        const uint Delete = 0x10000;
         try
         {
             File.SetAttributes(path, FileAttributes.Normal); // A read-only file would stay.
-            File.OpenHandle(path, FileMode.Open, FileAccess.Read, WindowsFiles.ShareAll, FileOptions.DeleteOnClose).Dispose();
+            Kernel32.TryOpen(path, Delete, (uint)FileOptions.DeleteOnClose).Dispose();
         }
         catch (Exception inUse) when (inUse is IOException or UnauthorizedAccessException)
         {

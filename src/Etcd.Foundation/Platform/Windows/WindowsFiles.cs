@@ -46,7 +46,7 @@ internal sealed unsafe class WindowsFiles : OsFiles
         const int InvalidFunction = 1, AccessDenied = 5, NotSupported = 50, InvalidParameter = 87;
         if (!Directory.Exists(path))
             throw new DirectoryNotFoundException($"open {path}: No such file or directory");
-        using SafeFileHandle folder = Kernel32.CreateFileW(WithoutLengthLimit(path), Write, ShareAll, 0, FileMode.Open, MayBeFolder, 0);
+        using SafeFileHandle folder = Kernel32.TryOpen(path, Write, MayBeFolder);
         if (!folder.IsInvalid && Kernel32.FlushFileBuffers(folder) == 0
             && Marshal.GetLastPInvokeError() is not (InvalidFunction or AccessDenied or NotSupported or InvalidParameter))
         {
@@ -139,9 +139,6 @@ internal sealed unsafe class WindowsFiles : OsFiles
             throw;
         }
     }
-
-    private static string WithoutLengthLimit(string path) =>
-        Path.GetFullPath(path) is [_, ':', ..] and var full ? @"\\?\" + full : path;
 
     /// <summary>Windows keeps readers from locked bytes, so these are the last that a file could have. Compat: bbolt locks the same byte
     /// of a database.</summary>

@@ -1,4 +1,5 @@
 using Etcd.Client;
+using Etcd.Foundation.Platform;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 using Microsoft.Extensions.Time.Testing;
@@ -50,17 +51,25 @@ public sealed class EtcdTestServerTests
     }
 
     [Fact]
-    [OnlyOn(OsKind.Linux, "a listener that sends TLS alerts")]
     public async Task Start_WithTls_AcceptsOnlyClientsWithTheCertificate()
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Tls = true, RequiresClientCertificate = true }, Cancellation);
         using EtcdClient client = etcd.CreateClient();
-        using var stranger = new EtcdClient(new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.UseTls(etcd.CertificateFiles!.Authority));
+        EtcdClientOptions withoutCertificate = new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.UseTls(etcd.CertificateFiles!.Authority);
 
         await client.Kv.PutAsync("a", "b", Cancellation);
 
-        EtcdClientException refused = await Assert.ThrowsAsync<EtcdClientException>(() => stranger.Kv.GetStringAsync("a", Cancellation));
-        Assert.Equal("TLS", refused.Step);
+        EtcdClientException refused = await ShortDeadline.GrowUntilAsync(
+            async deadline =>
+            {
+                using var stranger = new EtcdClient(withoutCertificate with { RequestTimeout = deadline });
+                return await Assert.ThrowsAsync<EtcdClientException>(() => stranger.Kv.PutAsync("a", "c", Cancellation));
+            },
+            static failure => failure.Fault is not null);
+        Assert.Equal(("TLS", false), (refused.Step, refused.MayHaveBeenCarriedOut));
+        Assert.Contains("certificate", refused.Cause, StringComparison.Ordinal);
+        // Only an alert shows that waiting does not help.
+        Assert.True(refused.IsLasting || !Os.IsLinux);
     }
 
     [Fact]

@@ -83,6 +83,7 @@ internal static class Failure
         ConnectionFault.ServerSpeaksTls => "write https:// in --endpoints and name the authority of the server's certificate with --cacert",
         ConnectionFault.ServerSpeaksClearText => "write http:// in --endpoints and leave out --cacert, --cert and --key",
         ConnectionFault.ClientNotTrusted => "name a certificate that the server accepts with --cert and --key",
+        ConnectionFault.ClosedAfterHandshake => "read the reason in the server's log, and check --cert and --key",
         ConnectionFault.ServerNotTrusted when Has(text, "insecure algorithm") => "the certificate is signed with SHA-1 or MD5: issue it again with SHA-256",
         ConnectionFault.ServerNotTrusted when Has(text, "expired") => "renew the server's certificate, or correct this machine's clock",
         ConnectionFault.ServerNotTrusted when Has(text, "unknown authority") => "name the authority of the server's certificate with --cacert",

@@ -29,6 +29,10 @@ public enum ConnectionFault
 
     /// <summary>The server wants a certificate of the client's, or does not accept the one it has got.</summary>
     ClientNotTrusted,
+
+    /// <summary>The server has closed the connection after the TLS handshake, without an alert. It has rejected the client's certificate,
+    /// or it is stopping, or it is a load balancer without members.</summary>
+    ClosedAfterHandshake,
 }
 
 /// <summary>What follows from a fault.</summary>

@@ -20,6 +20,11 @@ public sealed class NoConnectionException(string problem, Exception? innerExcept
     internal static NoConnectionException WithoutPreface(string cause) =>
         new(ConnectionFault.Silent, cause, $"connection error: desc = \"error reading server preface: {cause}\"");
 
+    internal static NoConnectionException ClosedAfterHandshake() => new(
+        ConnectionFault.ClosedAfterHandshake,
+        "the server closed the connection after the handshake; it may have rejected the client's certificate",
+        "connection error: desc = \"error reading server preface: EOF\"");
+
     /// <summary>The status grpc-go gives such a call.</summary>
     public GrpcStatus Status => new(StatusCode.Unavailable, Message);
 
@@ -32,7 +37,8 @@ public sealed class NoConnectionException(string problem, Exception? innerExcept
     public string Step => Fault switch
     {
         ConnectionFault.NoSuchHost => "resolve",
-        ConnectionFault.ServerSpeaksTls or ConnectionFault.ServerSpeaksClearText or ConnectionFault.ServerNotTrusted or ConnectionFault.ClientNotTrusted => "TLS",
+        ConnectionFault.ServerSpeaksTls or ConnectionFault.ServerSpeaksClearText or ConnectionFault.ServerNotTrusted
+            or ConnectionFault.ClientNotTrusted or ConnectionFault.ClosedAfterHandshake => "TLS",
         _ when InnerException is SocketException { SocketErrorCode: SocketError.TryAgain } => "resolve",
         _ => "connect",
     };

@@ -5,13 +5,16 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A client's TLS connection that reports why a server closes it.</summary>
 /// <remarks>In TLS 1.3 a client's handshake is done before the server has looked at its certificate, so the refusal comes with the first read.
-/// So the write of the preface waits for the <see cref="ServerPreface"/>, as in Go's client, and fails with the cause.</remarks>
+/// So the write of the preface waits for the <see cref="ServerPreface"/>, as in Go's client, and fails with the cause.
+/// A server without OpenSSL 3 sends no alert, and only closes the connection.</remarks>
 internal sealed class SecureStream(Stream transport) : SslStream(transport)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     private readonly ServerPreface _preface = new();
     private volatile NoConnectionException? _refused;
+    private volatile bool _isClosed;
+    private bool _hasWritten;
 
     /// <summary>Does the TLS handshake.</summary>
     /// <param name="transport">Disposed if the handshake fails.</param>
@@ -43,12 +46,18 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         {
             int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             (hasArrived, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
+            _isClosed = !hasArrived && !hasOnlyWaited;
             return count;
         }
         catch (IOException problem) when (TlsAlerts.In(problem) is { } alert)
         {
             throw _refused = new NoConnectionException(
                 ConnectionFault.ClientNotTrusted, alert, $"connection error: desc = \"error reading server preface: {alert}\"", problem);
+        }
+        catch (IOException)
+        {
+            _isClosed = true;
+            throw;
         }
         finally
         {
@@ -77,5 +86,9 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         await _preface.WaitAsync(s_patience, cancellationToken).ConfigureAwait(false);
         if (_refused is { } refused)
             throw refused;
+        // A later write may have carried a request.
+        if (_isClosed && !_hasWritten)
+            throw NoConnectionException.ClosedAfterHandshake();
+        _hasWritten = true;
     }
 }

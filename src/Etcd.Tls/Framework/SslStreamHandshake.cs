@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Platform;
 using Etcd.Tls.Listening;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
@@ -27,8 +28,10 @@ internal sealed class SslStreamHandshake(
         }
         catch (Exception failed) when (failed is AuthenticationException or InvalidOperationException or NotSupportedException)
         {
+            // Only Windows' TLS has an alert for a certificate that the callback has rejected.
+            bool sendsNoAlert = refusal is not null && Os.IsUnix;
             refusal ??= new TlsRefusal(TlsRule.Broken, $"tls: {(failed.InnerException ?? failed).Message}", "", "the two sides share no version, cipher suite or protocol", null);
-            result = new HandshakeResult(null, refusal, stream.TargetHostName);
+            result = new HandshakeResult(null, refusal, stream.TargetHostName) { SendsNoAlert = sendsNoAlert };
         }
         finally
         {

@@ -15,7 +15,11 @@ internal abstract class SecuredConnection : IAsyncDisposable
 
 /// <summary>How a handshake ended: a connection, or why there is none.</summary>
 /// <param name="ServerName">The host that the client asked for; empty if unknown.</param>
-internal readonly record struct HandshakeResult(SecuredConnection? Connection, TlsRefusal? Refusal, string ServerName);
+internal readonly record struct HandshakeResult(SecuredConnection? Connection, TlsRefusal? Refusal, string ServerName)
+{
+    /// <summary>The rejected caller gets no alert, so it learns of the rejection only when the connection closes.</summary>
+    public bool SendsNoAlert { get; init; }
+}
 
 /// <summary>Makes the handshake of a listener; one per library that can.</summary>
 internal interface IHandshake

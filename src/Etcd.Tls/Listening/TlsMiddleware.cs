@@ -75,7 +75,8 @@ internal sealed class TlsMiddleware(
         {
             log.Write(kind, connection.RemoteEndPoint, result.ServerName, refusal);
             callers.Reject(connection.RemoteEndPoint, refusal);
-            await LingerAsync(connection.Transport);
+            if (!result.SendsNoAlert)
+                await LingerAsync(connection.Transport);
             return null;
         }
         SecuredConnection secured = result.Connection!;

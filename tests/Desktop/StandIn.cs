@@ -13,6 +13,9 @@ public class StandIn : IDisposable
 
     public StandIn() => Variables[Os.PortableVariable] = "1";
 
+    /// <summary>Whether its servers can do TLS.</summary>
+    public virtual bool HasTls => true;
+
     protected Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Its name has a space and letters outside ASCII.</summary>

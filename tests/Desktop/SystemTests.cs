@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Desktop.Guide;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 
@@ -19,29 +20,16 @@ public abstract class SystemTests(StandIn system)
     [InlineData("Bolt")]
     [InlineData("Wal")]
     [InlineData("Store", "-namespace", "Etcd.Store.Tests.Backend")]
-    public void StorageTests_Pass(string project, params string[] filter)
-    {
-        ToolResult result = system.Run(TestProgram(project), ["-noColor", "-trait-", "Tier=System", .. filter]);
-
-        Assert.True(result.ExitCode == 0, result.Output + result.Error);
-        Assert.Matches(@"Total: [1-9]\d+, Errors: 0, Failed: 0", result.Output);
-    }
+    public void StorageTests_Pass(string project, params string[] filter) =>
+        Assert.Matches(@"Total: [1-9]\d+, Errors: 0, Failed: 0", RunTests(project, filter));
 
     [Fact]
-    public void FirstExample_OfTheGuide_PrintsItsValue()
+    public void Examples_OfTheGuide_Run()
     {
-        string folder = system.NewFolder(), guide = File.ReadAllText(Path.Combine(Golden.Root, "../../docs/start/dotnet.md"));
-        File.WriteAllText(Path.Combine(folder, "Program.cs"), guide.Split("```csharp")[1].Split("```")[0]);
-        File.WriteAllText(Path.Combine(folder, "example.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
-              <ItemGroup><Reference Include="{Path.GetDirectoryName(TestProgram("Testing"))}/*.dll" /></ItemGroup>
-            </Project>
-            """);
-        string[] build = ["build", "-o", "out", "--disable-build-servers", "-p:RunAnalyzers=false"];
-        RealTool.Run("dotnet", build, directory: folder, limit: Wait.Limit).Succeeded();
+        ToolResult result = system.Run(GuideProgram.Build(system.NewFolder(), system.HasTls));
 
-        Assert.Equal("b", system.Run(Path.Combine(folder, "out/example")).Succeeded().Output.Trim());
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        Assert.EndsWith($"{GuideFragment.ReadAll().Count} examples ran", result.Output.Trim(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -117,6 +105,10 @@ public abstract class SystemTests(StandIn system)
 
         Assert.Equal(141, Run("snapshot save - | true"));
         Assert.Equal(141, Run("watch --prefix --rev=1 k | true"));
+        long lease = (await member.CallAsync(static (client, token) => client.Lease.GrantAsync(Wait.Limit, token))).ID;
+        Assert.Equal(141, Run($"lease keep-alive {lease:x} | true"));
+        Assert.Equal(141, Run("lock name | true"));
+        Assert.Equal(141, Run("elect name me | true"));
         Assert.Equal(1, Run("get --keys-only k1 >/dev/full"));
         Assert.Equal(0, Run("get --prefix k | true"));
     }
@@ -144,6 +136,15 @@ public abstract class SystemTests(StandIn system)
     {
         for (int key = 0; key < Keys; key++)
             Assert.Equal(value + s_padding, await member.CallAsync((client, token) => client.Kv.GetStringAsync($"k{key}", token)));
+    }
+
+    /// <returns>The report.</returns>
+    private protected string RunTests(string project, params string[] filter)
+    {
+        ToolResult result = system.Run(TestProgram(project), ["-noColor", "-trait-", "Tier=System", .. filter]);
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        return result.Output;
     }
 
     private static string TestProgram(string project)

@@ -14,6 +14,8 @@ public sealed class Wine : StandIn
 
     public Wine() => _runtime = new(Boot);
 
+    public override bool HasTls => false;
+
     public override string PathFor(string path) => "Z:" + path.Replace('/', '\\');
 
     public override void Dispose()

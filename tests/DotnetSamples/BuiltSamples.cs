@@ -44,9 +44,9 @@ public sealed class BuiltSamples : IAsyncLifetime
 
     private void AddTheGuide()
     {
-        string guide = File.ReadAllText(Path.Combine(s_repository, "docs/start/dotnet.md")), solution = _folder.Combine("samples/samples.slnx");
+        string solution = _folder.Combine("samples/samples.slnx");
         string projects = string.Concat(
-            GuideProjects.Write(guide, _folder.Combine("samples"), Version).Select(static path => $"""<Project Path="{path}" />"""));
+            GuideProjects.Write(_folder.Combine("samples"), Version).Select(static path => $"""<Project Path="{path}" />"""));
         File.WriteAllText(solution, File.ReadAllText(solution).Replace("</Solution>", projects + "</Solution>", StringComparison.Ordinal));
     }
 

@@ -1,28 +1,26 @@
-using System.Text.RegularExpressions;
+using Etcd.TestKit;
 
 namespace DotnetSamples;
 
 /// <summary>Makes projects of the C# in docs/start/dotnet.md, one for each list of packages that a fragment names in its first line.</summary>
 /// <remarks>A fragment gets nothing but the implicit usings of its kind of project, and the variables that the guide introduces.</remarks>
-internal static partial class GuideProjects
+internal static class GuideProjects
 {
     /// <summary>The project that runs the guide's first fragment, which is a whole program.</summary>
     public const string FirstProgram = "guide0";
 
     /// <returns>The projects' files, relative to the folder.</returns>
-    public static IReadOnlyList<string> Write(string guide, string folder, string version)
+    public static IReadOnlyList<string> Write(string folder, string version)
     {
-        MatchCollection fragments = Fragment().Matches(guide);
-        Assert.Equal(guide.Split("```csharp").Length - 1, fragments.Count);
         List<string> projects = [];
-        foreach (IGrouping<string, Match> group in fragments.GroupBy(static fragment => fragment.Groups["packages"].Value))
+        foreach (IGrouping<string, GuideFragment> group in GuideFragment.ReadAll().GroupBy(static fragment => fragment.Packages))
         {
             string name = $"guide{projects.Count}", path = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
             (string sdk, string? builder) = KindOf(group.Key);
-            foreach (Match fragment in group)
+            foreach (GuideFragment fragment in group)
             {
-                string source = fragment == fragments[0] ? fragment.Value.Split("```")[1]["csharp".Length..] : Wrap(fragment, builder);
-                File.WriteAllText(Path.Combine(path, $"Fragment{fragment.Index}.cs"), source);
+                string source = fragment.Number == 0 ? fragment.Usings + fragment.Statements : Wrap(fragment, builder);
+                File.WriteAllText(Path.Combine(path, $"Fragment{fragment.Number}.cs"), source);
             }
             IEnumerable<string> references =
                 group.Key.Split(", ").Select(id => $"""<PackageReference Include="{id}" Version="{version}" />""");
@@ -53,23 +51,18 @@ internal static partial class GuideProjects
         _ => ("Microsoft.NET.Sdk", null),
     };
 
-    private static string Wrap(Match fragment, string? builder) => $$"""
-        {{fragment.Groups["usings"]}}
-        namespace Fragment{{fragment.Index}};
+    private static string Wrap(GuideFragment fragment, string? builder) => $$"""
+        {{fragment.Usings}}
+        namespace Fragment{{fragment.Number}};
         public abstract class Given
         {
             protected abstract {{(builder is null ? "Etcd.Client.EtcdClient client" : builder + " builder")}} { get; }
             protected abstract CancellationToken cancellationToken { get; }
             public async Task RunAsync()
             {
-        {{fragment.Groups["statements"]}}
+        {{fragment.Statements}}
             }
         }
-        {{fragment.Groups["types"]}}
+        {{fragment.Types}}
         """;
-
-    [GeneratedRegex(
-        @"^```csharp\n// Packages?: (?<packages>[^\n]+)\n(?<usings>(using [\w.]+;\n)*)(?<statements>.*?)(?<types>^(class|record) .*?)?^```",
-        RegexOptions.Singleline | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
-    private static partial Regex Fragment();
 }

@@ -95,6 +95,19 @@ public abstract class SystemTests(StandIn system)
     }
 
     [Fact]
+    public async Task SecondServer_OnTheSamePort_NamesACommandOfThatSystem()
+    {
+        using var first = new DesktopMember(system);
+        first.Start();
+        await WriteAsync(first, "any");
+
+        ToolResult second = system.Run(OurProgram.Jit("etcd"), first.UrlFlags);
+
+        Assert.Contains("bind: address already in use", second.Error, StringComparison.Ordinal);
+        Assert.Contains(system is Wine ? "(netstat -ano" : "(lsof -nP", second.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Output_ThatCannotBeDelivered_EndsTheCommandWithAnError()
     {
         using var member = new DesktopMember(system);

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Listening;
@@ -7,6 +8,8 @@ namespace Etcd.Hosting.Listening;
 internal static class ListenFailure
 {
     private const int FirstOrdinaryPort = 1024;
+
+    private static string AddressCommand => Os.IsLinux ? "ip addr" : Os.IsUnix ? "ifconfig" : "ipconfig";
 
     /// <param name="flag">With its dashes.</param>
     /// <param name="address"><c>host:port</c>, or the path of a unix socket.</param>
@@ -39,12 +42,20 @@ internal static class ListenFailure
         return (reason as SocketException)?.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse when isPath => $"stop the process that listens there, or choose another path with {flag}",
-            SocketError.AddressAlreadyInUse => $"stop the process that listens there (ss -ltnp 'sport = :{port}' names it), or choose another address with {flag}",
-            SocketError.AddressNotAvailable => $"{flag} must name an address of this machine (ip addr lists them), or 0.0.0.0 for all of them",
+            SocketError.AddressAlreadyInUse =>
+                $"stop the process that listens there ({ListenerCommand(port)} names it), or choose another address with {flag}",
+            SocketError.AddressNotAvailable =>
+                $"{flag} must name an address of this machine ({AddressCommand} lists them), or 0.0.0.0 for all of them",
+            SocketError.AccessDenied when !isPath && !Os.IsUnix =>
+                "Hyper-V, WSL or another program has reserved that port (netsh int ipv4 show excludedportrange protocol=tcp lists "
+                    + $"reserved ranges); choose another port with {flag}",
             SocketError.AccessDenied when !isPath && ushort.TryParse(port, out ushort number) && number < FirstOrdinaryPort =>
                 $"ports below {FirstOrdinaryPort} need AmbientCapabilities=CAP_NET_BIND_SERVICE and "
                     + $"CapabilityBoundingSet=CAP_NET_BIND_SERVICE in the unit file; or choose another port with {flag}",
             _ => $"choose another address with {flag}",
         };
     }
+
+    private static string ListenerCommand(string port) =>
+        Os.IsLinux ? $"ss -ltnp 'sport = :{port}'" : Os.IsUnix ? $"lsof -nP -iTCP:{port} -sTCP:LISTEN" : $"netstat -ano | findstr :{port}";
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Platform;
 using Etcd.Networking.Polling;
 using Etcd.Networking.Sockets;
 
@@ -174,8 +175,11 @@ public sealed class Dialer
             : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            if (isTcp)
+            if (remote is IPEndPoint server)
+            {
                 KeepAlive(socket);
+                WindowsSockets.SkipRetriesOnLoopback(socket, server.Address);
+            }
             if (isTcp && LocalAddress is { } local)
                 socket.Bind(new IPEndPoint(local, 0));
             if (IsForPolling && SocketThreads.AreAvailable && remote is IPEndPoint address)

@@ -150,6 +150,26 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
+    public async Task Defragment_CopyCannotBeMade_NamesTheFile_AndIsNoLongerInFlight()
+    {
+        string copy = "";
+        await using ApiServer server = await ApiServer.StartAsync(configure: options =>
+        {
+            copy = options.DatabasePath + ".tmp.defrag";
+            return options;
+        });
+        Directory.CreateDirectory(copy);
+
+        GrpcStatus status = await server.Client.StatusAsync(Maintenance + "Defragment", new DefragmentRequest());
+
+        Assert.Equal(StatusCode.Unknown, status.Code);
+        Assert.Matches("db.tmp.defrag.*; check the member's disk", status.Message);
+        Assert.Contains("\netcd_disk_defrag_inflight 0\n", await server.Http.GetStringAsync("/metrics"), StringComparison.Ordinal);
+        Directory.Delete(copy);
+        await server.Client.CallAsync<DefragmentResponse>(Maintenance + "Defragment", new DefragmentRequest());
+    }
+
+    [Fact]
     public async Task MoveLeader_ToNobody_IsBadTransferee()
     {
         await using ApiServer server = await ApiServer.StartAsync();

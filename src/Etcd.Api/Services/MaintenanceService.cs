@@ -2,6 +2,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Audit.Records;
 using Etcd.Cryptography;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -36,13 +37,16 @@ internal sealed class MaintenanceService(
         },
         // Only when ready: kubeadm and scripts take a response for proof that the member has joined.
         new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.Status, OnLearners = true },
-        new(Service, "Defragment", DefragmentAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Defragment, OnStandbys = true },
+        new(Service, "Defragment", WithDiskErrors(DefragmentAsync))
+        {
+            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Defragment, OnStandbys = true,
+        },
         new(Service, "Hash", HashAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash },
         new(Service, "HashKV", HashKvAsync)
         {
             Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash, From = Readiness.HasData, OnStandbys = true,
         },
-        new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming)
+        new(Service, "Snapshot", WithDiskErrors(SnapshotAsync), MethodKind.ServerStreaming)
         {
             Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Snapshot, From = Readiness.HasData, OnLearners = true,
             EndsByItself = true,
@@ -50,6 +54,23 @@ internal sealed class MaintenanceService(
         new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.MoveLeader },
         new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Downgrade },
     ];
+
+    /// <summary>For a call that works on the database's file. The transport would take its error for a client that has gone.</summary>
+    private static GrpcHandler WithDiskErrors(GrpcHandler handler) => async call =>
+    {
+        try
+        {
+            return await handler(call);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            string fix = failure is FileInUseException ? "close the program that has that file open"
+                : DiskErrors.IsNoSpace(failure) ? "make room on the member's disk"
+                : "check the member's disk, and the permissions of its data directory";
+            // Compat: Go's etcd sends the system's error with this code, which clients do not retry.
+            return new GrpcStatus(StatusCode.Unknown, $"{failure.Message}; {fix}");
+        }
+    };
 
     private static bool Reads(ServerCall call) => call.Parse(AlarmRequest.Parser).Action == AlarmRequest.Types.AlarmAction.Get;
 

@@ -131,10 +131,10 @@ internal sealed class Defragmenter : IDisposable
             Begin(MovePages(Defragmentation.Quick(_backend, PagesPerStep, FreeBytes - _surplus.Bytes), RestPerWork));
         if (_running is null)
             return;
-        if (TryStep())
+        if (TryStep(out Exception? failure))
             _pause.Begin(_running.Current);
         else
-            End();
+            End(failure);
     }
 
     private IEnumerable<TimeSpan> Clean()
@@ -229,8 +229,9 @@ internal sealed class Defragmenter : IDisposable
     }
 
     /// <returns>False if the run is over.</returns>
-    private bool TryStep()
+    private bool TryStep(out Exception? failure)
     {
+        failure = null;
         try
         {
             return _running!.MoveNext();
@@ -239,17 +240,17 @@ internal sealed class Defragmenter : IDisposable
         {
             _damage.Add(damage);
             _log.Error("defragmentation met a damaged page", LogField.Error(damage));
-            Answer(damage);
+            failure = damage;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             _log.Warn("defragmentation ended early", LogField.Error(problem));
-            Answer(problem);
+            failure = problem;
         }
         return false;
     }
 
-    private void End()
+    private void End(Exception? failure)
     {
         _running!.Dispose();
         _running = null;
@@ -257,15 +258,16 @@ internal sealed class Defragmenter : IDisposable
         TimeSpan took = _clock.GetElapsedTime(_began);
         long size = _backend.SizeBytes;
         if (_served.Count > 0)
-        {
             _observer.Ended(MemberWork.Defragmentation, took);
+        if (_served.Count > 0 && failure is null)
+        {
             _log.Info("finished defragment", ("current-db-size-bytes-diff", size - _sizeBefore), ("current-db-size-bytes", size), ("took", took));
         }
         else if (size < _sizeBefore)
         {
             _log.Info("gave free space of the database back", ("current-db-size-bytes-diff", size - _sizeBefore), ("current-db-size-bytes", size), ("took", took));
         }
-        Answer(null);
+        Answer(failure);
         _loop.Wake(); // For requests that arrived meanwhile.
     }
 

@@ -56,7 +56,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         return Read(offset, buffer);
     }
 
-    public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(Handle, bytes, offset);
+    public void Write(long offset, ReadOnlySpan<byte> bytes) => Os.Files.Write(Handle, bytes, offset, Path);
 
     // Page by page, because Linux caches a large write as one large folio, and counts all of that as written at each later sync.
     public void WriteZeros(long offset, int length)

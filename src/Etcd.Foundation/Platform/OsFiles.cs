@@ -31,6 +31,9 @@ internal abstract class OsFiles
     /// <returns>Null if it does not exist or cannot be followed.</returns>
     public abstract string? RealPath(string path);
 
+    public virtual void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset, string path) =>
+        RandomAccess.Write(file, bytes, offset);
+
     public virtual void Preallocate(SafeFileHandle file, long length) => RandomAccess.SetLength(file, length);
 
     /// <summary>Opens an open file once more, for reads that bypass the kernel's cache.</summary>

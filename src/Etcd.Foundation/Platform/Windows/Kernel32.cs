@@ -28,6 +28,9 @@ internal static unsafe partial class Kernel32
     [LibraryImport("kernel32", SetLastError = true)]
     public static partial int WriteFile(nint file, ReadOnlySpan<byte> bytes, int count, out int written, nint place);
 
+    [LibraryImport("kernel32", SetLastError = true)]
+    public static partial int WriteFile(SafeFileHandle file, ReadOnlySpan<byte> bytes, int count, out int written, NativeOverlapped* place);
+
     [LibraryImport("kernel32")]
     public static partial int GetConsoleMode(nint console, out uint mode);
 

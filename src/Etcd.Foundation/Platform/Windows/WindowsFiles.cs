@@ -26,6 +26,22 @@ internal sealed unsafe class WindowsFiles : OsFiles
         }
     }
 
+    /// <summary>.NET takes a short write for a whole one. Wine makes those when the disk fills, and Windows does not rule them out.
+    /// </summary>
+    public override void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset, string path)
+    {
+        while (!bytes.IsEmpty)
+        {
+            var place = new NativeOverlapped { OffsetLow = (int)offset, OffsetHigh = (int)(offset >> 32) };
+            if (Kernel32.WriteFile(file, bytes, bytes.Length, out int written, &place) == 0)
+                throw Kernel32.Failure("write", path);
+            if (written == 0)
+                throw new IOException($"write {path}: short write");
+            bytes = bytes[written..];
+            offset += written;
+        }
+    }
+
     public override void Sync(SafeFileHandle file, string path)
     {
         const int AccessDenied = 5;

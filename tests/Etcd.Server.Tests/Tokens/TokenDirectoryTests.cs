@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Tokens;
+using Etcd.TestKit;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Tokens;
@@ -22,6 +23,15 @@ public sealed class TokenDirectoryTests
     [Fact]
     public async Task UnknownToken_OfAnOlderEntry_NeedsNoQuorum() =>
         Assert.Null(await FindUserAsync($"{Prefix}.6", static () => Assert.Fail("the look-up has asked the leader")));
+
+    [Fact]
+    public async Task Token_FromBeforeARestore_IsInvalidOnceTheMemberHasCaughtUp()
+    {
+        var logins = new AppliedLogins(static () => 1, AppliedIndex: static () => 7, static _ => default, Patience: TimeSpan.FromDays(1));
+        ITokenDirectory directory = new SimpleTokens(TimeProvider.System, TimeSpan.Zero).CreateDirectory(logins);
+
+        Assert.Null(await directory.FindAsync($"{Prefix}.900", TestContext.Current.CancellationToken).AsTask().WaitAsync(Wait.Limit));
+    }
 
     private async Task<string?> FindUserAsync(string token, Action catchUp)
     {

@@ -1,7 +1,9 @@
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Google.Protobuf;
+using Metadata = Etcd.Grpc.Metadata;
 
 namespace Etcd.Client.Connections;
 
@@ -61,7 +63,7 @@ internal sealed class BalancedConnection : IConnection
 
     public async Task EnsureTokenAsync(CancellationToken cancellationToken)
     {
-        if (_tokens.NeedsFetching)
+        if (NeedsLogin(WatchMethods.Watch.Path, request: null))
             await FetchTokenAsync(stale: null, cancellationToken).ConfigureAwait(false);
     }
 
@@ -76,10 +78,10 @@ internal sealed class BalancedConnection : IConnection
         using (attempts)
         {
             bool isAuthenticate = ReferenceEquals(method, AuthMethods.Authenticate);
-            if (!isAuthenticate && _tokens.NeedsFetching)
-                await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
             while (true)
             {
+                if (!isAuthenticate && NeedsLogin(method.Path, request))
+                    await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
                 Endpoint? endpoint = null;
                 long? outage = null;
                 string? token = isAuthenticate ? null : _tokens.Current;
@@ -137,10 +139,10 @@ internal sealed class BalancedConnection : IConnection
         where TResponse : class, IMessage<TResponse>
     {
         using var attempts = new CallAttempts(method.Path, options.Timeout ?? options.OpeningTimeout, onFailure: null, _time, cancellationToken);
-        if (_tokens.NeedsFetching)
-            await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
         while (true)
         {
+            if (NeedsLogin(method.Path, request: null))
+                await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
             Endpoint? endpoint = null;
             try
             {
@@ -174,6 +176,20 @@ internal sealed class BalancedConnection : IConnection
                 pinned.Dispose();
         }
         _pool.Dispose();
+    }
+
+    /// <summary>A login needs a quorum and takes time, so calls that need no quorum, and lease renewals, keep a token that is only in doubt.
+    /// </summary>
+    private bool NeedsLogin(string path, IMessage? request)
+    {
+        if (!_tokens.HasCredentials)
+            return false;
+        if (_pool.HasLostAllConnections)
+            _tokens.Doubt();
+        return _tokens.NeedsFetching && (_tokens.Current is null || !CannotWait());
+
+        bool CannotWait() => request is RangeRequest { Serializable: true } or MemberListRequest || path == LeaseMethods.KeepAlive.Path
+            || path.StartsWith(MaintenanceMethods.Service, StringComparison.Ordinal);
     }
 
     private async Task FetchTokenAsync(string? stale, CallAttempts attempts, CancellationToken cancellationToken)

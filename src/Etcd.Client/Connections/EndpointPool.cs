@@ -98,6 +98,11 @@ internal sealed class EndpointPool : IDisposable
     public bool HasUnknownHost =>
         Array.Exists(Volatile.Read(ref _endpoints), static endpoint => endpoint.Problem?.Fault == ConnectionFault.NoSuchHost);
 
+    /// <summary>Whether it had a connection, and has none left. A restore closes them all.</summary>
+    public bool HasLostAllConnections => Volatile.Read(ref _endpoints) is var all
+        && !Array.Exists(all, static endpoint => endpoint.Channel.IsConnected == true)
+        && Array.Exists(all, static endpoint => endpoint.Channel.IsConnected == false);
+
     public bool AreAllAvoided => Array.TrueForAll(Volatile.Read(ref _endpoints), static endpoint => endpoint.IsAvoided);
 
     /// <summary>Replaces the members; running calls to members that stay are not disturbed.</summary>

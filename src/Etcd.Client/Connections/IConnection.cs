@@ -22,7 +22,7 @@ internal interface IConnection : ICallInvoker, IDisposable
 
     void ReplaceEndpoints(IReadOnlyList<string> endpoints);
 
-    /// <summary>Fetches a token if there are credentials and no token yet.</summary>
+    /// <summary>Fetches a token if there are credentials and no token that a watch can use.</summary>
     /// <exception cref="Etcd.Grpc.RpcException">The server refused the credentials.</exception>
     Task EnsureTokenAsync(CancellationToken cancellationToken);
 

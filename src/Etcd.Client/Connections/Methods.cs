@@ -58,7 +58,7 @@ internal static class InvitationMethods
 
 internal static class MaintenanceMethods
 {
-    private const string Service = "/etcdserverpb.Maintenance/";
+    public const string Service = "/etcdserverpb.Maintenance/";
     public static readonly GrpcMethod<AlarmRequest, AlarmResponse> Alarm = new(Service + "Alarm", AlarmResponse.Parser);
     public static readonly GrpcMethod<StatusRequest, StatusResponse> Status = new(Service + "Status", StatusResponse.Parser);
     public static readonly GrpcMethod<DefragmentRequest, DefragmentResponse> Defragment = new(Service + "Defragment", DefragmentResponse.Parser);

@@ -28,6 +28,15 @@ internal sealed class TokenSource
 
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
+    /// <summary>For a cluster that may have been restored: <see cref="NeedsFetching"/> becomes true if the token names a log index.</summary>
+    /// <remarks>Compat: Go's etcd does not reject such a token, but waits for ever until its log has that index. A JWT has two dots.
+    /// </remarks>
+    public void Doubt()
+    {
+        if (_token.AsSpan().Count('.') == 1)
+            _isFetched = false;
+    }
+
     /// <summary>Whether the call may succeed if it is sent again after <see cref="FetchAsync"/>. The server has not carried it
     /// out.</summary>
     /// <remarks>A caller that is known by its certificate has no token: the server takes the present revision of the auth store for each

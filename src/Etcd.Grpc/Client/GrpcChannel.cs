@@ -24,6 +24,7 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     private readonly GrpcChannelOptions _options;
     private long _connections;
     private volatile bool _hasConnected;
+    private volatile Socket? _newestSocket;
 
     public GrpcChannel(GrpcTarget target, GrpcChannelOptions options)
     {
@@ -53,6 +54,9 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
 
     /// <summary>Identifies the current period without a connection; null if the last attempt to connect succeeded.</summary>
     public long? Outage => _hasConnected ? null : Interlocked.Read(ref _connections);
+
+    /// <summary>Whether the newest connection is still open; null before the first.</summary>
+    public bool? IsConnected => _newestSocket?.Connected;
 
     /// <inheritdoc/>
     public async Task<TResponse> UnaryAsync<TRequest, TResponse>(
@@ -169,6 +173,7 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     private async ValueTask<Stream> DialAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken).ConfigureAwait(false);
+        _newestSocket = socket;
         if (_options.Tls is not { } tls)
             return new PlainStream(socket, Target, _options.Proxy, _options.WaitsForServer);
         _options.RefreshTls?.Invoke(tls);

@@ -1,12 +1,11 @@
+using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
 namespace Etcd.Client;
 
 /// <summary>Watches the keys that a session depends on, because their deletion is the first sign that its lease was revoked.</summary>
 /// <remarks>Operators can revoke a lease, and so can a former leader of Go's etcd (tests/Crash/frozen-leader.sh).</remarks>
-/// <param name="checkLease">Called when a key may have been deleted.</param>
-/// <param name="lost">Ends all watches.</param>
-internal sealed class LeasedKeys(WatchClient watches, Action checkLease, CancellationToken lost)
+internal sealed class LeasedKeys(Session session)
 {
     private readonly Dictionary<ByteString, CancellationTokenSource> _watched = [];
 
@@ -33,15 +32,11 @@ internal sealed class LeasedKeys(WatchClient watches, Action checkLease, Cancell
 
     private async Task WatchAsync(ByteString key, long startRevision, CancellationTokenSource removed)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(removed.Token, lost);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(removed.Token, session.Lost);
         try
         {
-            for (long? from = startRevision; from is not null; checkLease())
-                from = await WaitForDeleteAsync(key, from.Value, end.Token).ConfigureAwait(false);
-        }
-        catch (EtcdClientException problem) when (problem.Description.StartsWith(WatchOrigin.WentBack, StringComparison.Ordinal))
-        {
-            checkLease();
+            for (long? from = startRevision; from is not null; session.RenewNow())
+                from = await WaitForDeleteAsync(key, from.Value, removed.Token, end.Token).ConfigureAwait(false);
         }
         catch (Exception problem) when (problem is OperationCanceledException or EtcdClientException or ObjectDisposedException)
         {
@@ -54,17 +49,24 @@ internal sealed class LeasedKeys(WatchClient watches, Action checkLease, Cancell
         }
     }
 
-    /// <returns>Null if the key was deleted; the revision to go on from if a compaction may have hidden that.</returns>
-    private async Task<long?> WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken cancellationToken)
+    /// <returns>Null if the key is gone; the revision to go on from if the watch has lost its history.</returns>
+    private async Task<long?> WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken removed, CancellationToken end)
     {
         try
         {
-            await watches.WaitForDeleteAsync(key, startRevision, cancellationToken).ConfigureAwait(false);
+            await session.Client.Watch.WaitForDeleteAsync(key, startRevision, end).ConfigureAwait(false);
             return null;
         }
-        catch (WatchCanceledException end) when (end.CompactRevision > startRevision)
+        catch (EtcdClientException problem) when (WatchOrigin.HasGoneBack(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
         {
-            return end.CompactRevision;
+            // A restore removes a key without an event, and may keep its lease. With --mark-compacted it looks like a compaction.
+            session.RenewNow();
+            RangeResponse found = await session.Client.Kv.RangeAsync(KeyRange.One(key), end).ConfigureAwait(false);
+            if (found.Kvs is [var pair] && (pair.Lease == session.LeaseId || problem is WatchCanceledException))
+                return found.Header.Revision + 1;
+            removed.ThrowIfCancellationRequested();
+            session.GiveUp();
+            return null;
         }
     }
 }

@@ -145,7 +145,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     // A member that restarts forgets even a token that the client has just fetched.
     public static bool MayPass(EtcdClientException problem, EtcdClient client) =>
         RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
-        || problem.Description.StartsWith(WatchOrigin.WentBack, StringComparison.Ordinal)
+        || WatchOrigin.HasGoneBack(problem)
         || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
     public Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);

@@ -17,6 +17,7 @@ public sealed class Session : IAsyncDisposable
     private readonly CancellationTokenSource _expired = new();
     private readonly SemaphoreSlim _renewNow = new(0);
     private readonly Task _keepingAlive;
+    private volatile bool _hasGivenUp;
 
     private Session(EtcdClient client, long leaseId, LeaseTerm? term)
     {
@@ -24,7 +25,7 @@ public sealed class Session : IAsyncDisposable
         LeaseId = leaseId;
         Lost = _lost.Token;
         Expired = _expired.Token;
-        Keys = new LeasedKeys(client.Watch, RenewNow, Lost);
+        Keys = new LeasedKeys(this);
         // Not on the caller's synchronization context: a busy UI thread must delay neither renewals nor Lost.
         _keepingAlive = Task.Run(() => KeepAliveAsync(term), CancellationToken.None);
     }
@@ -33,8 +34,8 @@ public sealed class Session : IAsyncDisposable
 
     public long LeaseId { get; }
 
-    /// <summary>Cancelled when the lease has ended, when no server has renewed it for its whole time to live, and when the session is
-    /// closed.</summary>
+    /// <summary>Cancelled when the lease has ended, when no server has renewed it for its whole time to live, when a restore has
+    /// removed a key of the session, and when the session is closed.</summary>
     public CancellationToken Lost { get; }
 
     /// <summary>As <see cref="Lost"/>, but not when the session's owner stops keeping a live lease alive.</summary>
@@ -146,7 +147,15 @@ public sealed class Session : IAsyncDisposable
         }
     }
 
-    private void RenewNow()
+    /// <summary>Ends the session as if its lease had expired, which it then does.</summary>
+    internal void GiveUp()
+    {
+        _hasGivenUp = true;
+        _closing.Cancel();
+    }
+
+    /// <summary>Finds out at once whether the lease still exists.</summary>
+    internal void RenewNow()
     {
         if (_renewNow.CurrentCount == 0)
             _renewNow.Release();
@@ -165,6 +174,10 @@ public sealed class Session : IAsyncDisposable
         catch (Exception problem) when (problem is EtcdClientException or ObjectDisposedException)
         {
             // The server refuses to renew the lease, or the client has been disposed, so the lease will end.
+        }
+        catch (OperationCanceledException) when (_hasGivenUp)
+        {
+            // A key of the session has vanished.
         }
         catch (OperationCanceledException)
         {

@@ -10,13 +10,13 @@ namespace Etcd.Client;
 /// <param name="key">A key that the watch's user may read.</param>
 internal sealed class WatchOrigin(IConnection connection, ByteString key)
 {
-    /// <summary>How the text of the error begins.</summary>
-    public const string WentBack = "the revision went back";
-
+    private const string WentBack = "the revision went back";
     private const string Fix = "read the keys again and start a new watch";
 
     private ulong _clusterId;
     private long _highestRevision;
+
+    public static bool HasGoneBack(EtcdClientException problem) => problem.Description.StartsWith(WentBack, StringComparison.Ordinal);
 
     /// <summary>Notes a response's header. A proxy leaves the cluster ID out of those that it makes up.</summary>
     public void Note(ResponseHeader? header)

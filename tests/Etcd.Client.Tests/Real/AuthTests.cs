@@ -75,7 +75,7 @@ public class AuthTests
         await client.Kv.PutAsync("a", "1", Cancelled);
     }
 
-    private static async Task EnableAsync(RealEtcd server)
+    internal static async Task EnableAsync(RealEtcd server)
     {
         using var client = new EtcdClient(server.Endpoint);
         await client.Auth.UserAddAsync("root", "secret", Cancelled);

@@ -36,7 +36,7 @@ public sealed class WipedServerTests
         Assert.True((await client.Kv.Txn().If(taken.IsOwner()).CommitAsync(Cancelled)).Succeeded);
     }
 
-    private static async Task WaitForWatchersAsync(RealEtcd server, int count)
+    internal static async Task WaitForWatchersAsync(RealEtcd server, int count)
     {
         using var http = new HttpClient();
         string line = $"etcd_debugging_mvcc_watcher_total {count}";

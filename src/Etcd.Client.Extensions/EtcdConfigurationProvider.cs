@@ -65,16 +65,22 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
             {
                 if (revision == 0)
                 {
+                    SortedDictionary<string, string> before = _values;
                     revision = await ReadAsync(_stopping.Token).ConfigureAwait(false);
-                    Announce();
+                    if (!before.SequenceEqual(_values))
+                        Announce();
                 }
-                var options = new WatchOptions { StartRevision = revision + 1 };
+                var options = new WatchOptions { StartRevision = revision + 1, ReportsResumption = true };
                 await foreach (WatchResponse response in
                     client.Watch.WatchAsync(KeyRange.Prefix(prefix), options, _stopping.Token).ConfigureAwait(false))
                 {
                     hasFailed = false;
+                    // A directory that was wiped and filled again can have the old revision, so only a new read shows its keys.
+                    if (response.Created)
+                        break;
                     Apply(response);
                 }
+                continue;
             }
             catch (Exception problem) when (!_stopping.IsCancellationRequested)
             {

@@ -41,6 +41,28 @@ public sealed class ConfigurationTests(SharedServer server)
         await UntilAsync(settings, () => settings["Color"] == "red");
     }
 
+    [Fact, SystemTest]
+    public async Task Settings_DirectoryIsReplacedByOneWithTheSameRevision_AreReadAgain()
+    {
+        await using TestKit.RealEtcd own = await TestKit.RealEtcd.StartAsync();
+        using var client = new EtcdClient(own.Endpoint);
+        using var folder = new TestKit.TempDirectory();
+        await client.Kv.PutAsync("app/Color", "green", Cancellation);
+        await own.StopAsync();
+        Directory.Move(own.DataDirectory, folder.Combine("green"));
+        await own.StartAgainAsync();
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddEtcd($"etcd://{own.Endpoint}", "app/").Build();
+        await client.Kv.PutAsync("app/Color", "red", Cancellation);
+        await UntilAsync(settings, () => settings["Color"] == "red");
+
+        await own.StopAsync();
+        Directory.Delete(own.DataDirectory, recursive: true);
+        Directory.Move(folder.Combine("green"), own.DataDirectory);
+        await own.StartAgainAsync();
+
+        await UntilAsync(settings, () => settings["Color"] == "green");
+    }
+
     [Fact]
     public async Task Value_ThatTheProgramRejects_IsLoggedAndLaterOnesArrive()
     {

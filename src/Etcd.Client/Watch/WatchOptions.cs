@@ -22,4 +22,7 @@ public sealed record WatchOptions
 
     /// <summary>Let the server cut large responses; the client joins the parts, so that callers see no difference.</summary>
     public bool Fragment { get; init; }
+
+    /// <summary>Also report the response with which a member accepts the watch again after a lost connection.</summary>
+    internal bool ReportsResumption { get; init; }
 }

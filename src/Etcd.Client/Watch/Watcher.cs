@@ -208,6 +208,7 @@ public sealed class Watcher : IAsyncDisposable
             await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
             return false;
         }
+        bool hadBegun = _hasBegun;
         _hasBegun = true;
         _origin.Note(response.Header);
         if (response.Created)
@@ -215,7 +216,7 @@ public sealed class Watcher : IAsyncDisposable
             if (NextRevision == 0)
                 NextRevision = response.Header.Revision + 1;
             _refusedTokens = 0;
-            return false;
+            return hadBegun && _options.ReportsResumption;
         }
         if (response.Fragment)
         {

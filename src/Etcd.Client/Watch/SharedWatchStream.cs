@@ -33,7 +33,11 @@ internal sealed class SharedWatchStream(IConnection connection, string? token)
             var watch = new SharedWatch(this);
             _watches.Add(watch);
             if (_watches.Count == 1)
-                _ = Task.Run(RunAsync, CancellationToken.None);
+            {
+                // The stream outlives its first watch, and must not keep that caller's request or trace.
+                using (ExecutionContext.SuppressFlow())
+                    _ = Task.Run(RunAsync, CancellationToken.None);
+            }
             return watch;
         }
     }

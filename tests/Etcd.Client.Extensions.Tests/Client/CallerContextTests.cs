@@ -1,6 +1,8 @@
 using Etcd.Client.V2;
 using Etcd.Protocol.Rpc;
 using Etcd.Testing;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
@@ -91,11 +93,35 @@ public sealed class CallerContextTests(SharedServer server)
         Assert.Equal([_ui, _ui, _ui], seen);
     }
 
+    [Fact]
+    public async Task SharedWatchStream_DoesNotKeepTheContextOfItsFirstCaller()
+    {
+        var request = new AsyncLocal<string> { Value = "the first request" };
+        var seen = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var client = new EtcdClient(
+            EtcdClientOptions.Parse(server.Etcd.ConnectionString) with { Interceptors = [new OnStream(() => seen.SetResult(request.Value))] });
+        PutResponse put = await client.Kv.PutAsync(_key, "a");
+
+        await client.WatchFromAsync(_key, put.Header.Revision).FirstAsync();
+
+        Assert.Null(await seen.Task);
+    }
+
     private async Task ReadOneAsync<T>(IAsyncEnumerable<T> stream)
     {
         IAsyncEnumerator<T> reader = stream.GetAsyncEnumerator(Cancellation);
         Assert.True(await _ui.Call(() => reader.MoveNextAsync().AsTask()));
         await _ui.Call(() => reader.DisposeAsync().AsTask());
+    }
+
+    private sealed class OnStream(Action opening) : Interceptor
+    {
+        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+            ClientInterceptorContext<TRequest, TResponse> context, AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation)
+        {
+            opening();
+            return continuation(context);
+        }
     }
 
     /// <summary>Counts the posted work, and runs it so that a test fails instead of hanging.</summary>

@@ -43,6 +43,9 @@ internal static class ConnectionString
             string[] pair = setting.Split('=', 2);
             if (pair is not [Authority or Certificate or Key or KeyPasswordFile or Tls or RequestTimeout, var value])
             {
+                // What stands before an @ may be the rest of a password.
+                if (query.Contains('@', StringComparison.Ordinal))
+                    throw new FormatException("A setting of the connection string is unknown, or its password has a ?; write that as %3F");
                 throw new FormatException(
                     $"\"{pair[0]}\" is not a setting of a connection string; there are {Authority}, {Certificate}, {Key}, "
                     + $"{KeyPasswordFile}, {Tls} and {RequestTimeout}, each with a value");

@@ -33,6 +33,7 @@ public class ConnectionStringTests
         "etcd://u:secret@m1?cacert=x",
         "\"cacert\" is not a setting of a connection string; "
             + "there are ca, cert, key, key-password-file, tls and timeout, each with a value")]
+    [InlineData("etcd://u:se?cret@m1", "A setting of the connection string is unknown, or its password has a ?; write that as %3F")]
     [InlineData("etcd://u:secret@m1?timeout=5", "timeout=5: write it like 5s or 500ms")]
     [InlineData("etcd://u:secret@m1?tls=yes", "tls=yes: write tls=true or tls=false")]
     public void Parse_Mistake_SaysWhatIsRightWithoutThePassword(string text, string message) =>

@@ -5,7 +5,8 @@ namespace Etcdctl.Cli;
 /// <summary>Reads standard input line by line, one byte at a time, so that it never reads more than the line.</summary>
 internal static class LineReader
 {
-    /// <summary>The next line without its end; null at the end of the input. A last line without a line break is not returned.</summary>
+    /// <summary>The next line without its end, which may be CRLF; null at the end of the input. A last line without a line break is
+    /// not returned.</summary>
     public static string? ReadLine(Stream input) => ReadLine(input, out bool isFinished) is var line && isFinished ? line : null;
 
     /// <summary>The next line, with or without a line break; empty at the end of the input. Does not wait for further input.</summary>
@@ -18,7 +19,8 @@ internal static class LineReader
         while ((next = input.ReadByte()) >= 0 && next != '\n')
             line.WriteByte((byte)next);
         isFinished = next == '\n';
-        return GoString.Decode(line.GetBuffer().AsSpan(0, (int)line.Length));
+        ReadOnlySpan<byte> bytes = line.GetBuffer().AsSpan(0, (int)line.Length);
+        return GoString.Decode(bytes is [.. var text, (byte)'\r'] ? text : bytes);
     }
 
     /// <summary>The rest of the input.</summary>

@@ -133,7 +133,7 @@ internal static class UserCommands
         if (!invocation.Flags.IsOn("interactive"))
         {
             // The first word of the first line, as Go's Scanf reads it.
-            string[] words = LineReader.ReadLastLine(invocation.Terminal.In).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            string[] words = LineReader.ReadLastLine(invocation.Terminal.In).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
             return words.Length == 0 ? "" : words[0];
         }
         string password = PasswordPrompt.Ask(invocation.Terminal, $"Password of {user}: ");

@@ -302,6 +302,17 @@ public class LiveTests(RealEtcdFixture fixture)
     }
 
     [Fact, SystemTest]
+    public async Task UserAdd_PasswordLineEndsWithCrlf_LogsInWithoutTheCarriageReturn()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var line = new MemoryStream("secret\r\n"u8.ToArray());
+        await Tool.RunAsync(new ToolInput { Stream = line }, "user", "add", "root", "--interactive=false", "--endpoints", server.Endpoint);
+        await RunAsync(server.Endpoint, "auth", "enable");
+
+        Assert.Equal(0, (await Tool.RunAsync(new ToolInput(), "--user=root:secret", "get", "a", "--endpoints", server.Endpoint)).Code);
+    }
+
+    [Fact, SystemTest]
     public async Task UserPasswd_OneLineIsEnough()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Runtime.InteropServices;
 using System.Text;
 using Etcd.App.Bitnami;
@@ -64,12 +63,12 @@ internal static class Program
             LogLevel level = command.Options is { IsVerbose: true } ? LogLevel.Debug : LogLevel.Info;
             return await StartAsync(command, async (settings, log, stopping) => await GrpcProxyServer.StartAsync(settings, log, stopping), level);
         }
-        return await RunServerAsync(CommandLine.Parse(arguments, EnvironmentVariables()), ServerStart.RunAsync);
+        return await RunServerAsync(CommandLine.Parse(arguments, ProcessVariables.ReadAll()), ServerStart.RunAsync);
     }
 
     private static async Task<int> RunBitnamiScriptAsync(string script, string[] arguments)
     {
-        var variables = new BitnamiVariables(EnvironmentVariables());
+        var variables = new BitnamiVariables(ProcessVariables.ReadAll());
         if (script != BitnamiScripts.Server)
         {
             await new BitnamiScripts(variables, System.Console.Out).RunAsync(script);
@@ -119,7 +118,7 @@ internal static class Program
     private static async Task<int> ServeDiscoveryAsync(string[] arguments)
     {
         var options = new DiscoveryServerOptions();
-        if (options.Read(arguments, EnvironmentVariables(), out bool isHelp) is { } text)
+        if (options.Read(arguments, ProcessVariables.ReadAll(), out bool isHelp) is { } text)
             return Print(isHelp ? StandardStream.OpenOutput() : StandardStream.OpenError(), text, isHelp ? 0 : Refused);
         Logger log = LogSetup.Open(new ServerOptions());
         return await RunLoggedAsync(async stopping => await DiscoveryServer.StartAsync(options, log, stopping), log);
@@ -169,7 +168,7 @@ internal static class Program
     /// <exception cref="BootException">The server does not start with these settings.</exception>
     private static async Task<int> RunAsync(Func<CancellationToken, Task<IRunningServer>> startAsync, Logger log)
     {
-        var systemd = new ServiceNotifier(EnvironmentVariables(), TimeProvider.System, log);
+        var systemd = new ServiceNotifier(ProcessVariables.ReadAll(), TimeProvider.System, log);
         var signalled = new TaskCompletionSource<PosixSignal>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var stopping = new CancellationTokenSource();
         void OnSignal(PosixSignalContext context)
@@ -251,14 +250,6 @@ internal static class Program
     {
         ProcessEnd.BySignal(signal);
         return 0;
-    }
-
-    private static Dictionary<string, string> EnvironmentVariables()
-    {
-        var variables = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (DictionaryEntry entry in Environment.GetEnvironmentVariables())
-            variables[(string)entry.Key] = (string?)entry.Value ?? "";
-        return variables;
     }
 
     private static string VersionText() =>

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Runtime.InteropServices;
 using Etcd.Cli.Text;
 using Etcd.Foundation.Platform;
@@ -18,7 +17,8 @@ public static class ConsoleProgram
         if (!Os.IsLinux)
             interruption.Listen();
         var terminal = new Terminal(
-            StandardStream.OpenInput(), new ByteWriter(StandardStream.OpenOutput()), new ByteWriter(StandardStream.OpenError()), ReadEnvironment())
+            StandardStream.OpenInput(), new ByteWriter(StandardStream.OpenOutput()), new ByteWriter(StandardStream.OpenError()),
+            ProcessVariables.ReadAll())
         {
             IsConsole = true,
             IsErrorOnScreen = static () => !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb",
@@ -35,13 +35,5 @@ public static class ConsoleProgram
             terminal.Error.Flush();
             return ExitCode.Error;
         }
-    }
-
-    private static Dictionary<string, string> ReadEnvironment()
-    {
-        Dictionary<string, string> variables = new(StringComparer.Ordinal);
-        foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
-            variables[(string)variable.Key] = (string?)variable.Value ?? "";
-        return variables;
     }
 }

@@ -20,7 +20,12 @@ internal static class ChildProcess
         CancellationToken stopping, CancellationToken cancellationToken)
     {
         terminal.Out.Flush();
-        var start = new ProcessStartInfo(command[0]) { UseShellExecute = false, RedirectStandardOutput = !terminal.IsConsole, RedirectStandardError = !terminal.IsConsole };
+        var start = new ProcessStartInfo(WindowsPrograms.Find(command[0]))
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = !terminal.IsConsole,
+            RedirectStandardError = !terminal.IsConsole,
+        };
         foreach (string argument in command.Skip(1))
             start.ArgumentList.Add(argument);
         foreach ((string name, string value) in variables)

@@ -1,4 +1,4 @@
-using System.Collections;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Services;
 using Microsoft.Extensions.Hosting;
@@ -16,9 +16,7 @@ public static class EtcdServerServiceExtensions
     /// <exception cref="ArgumentException">There is no such flag, or its value is wrong.</exception>
     public static IServiceCollection AddEtcdServer(this IServiceCollection services, params string[] flags)
     {
-        Dictionary<string, string> environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .ToDictionary(static each => (string)each.Key, static each => each.Value as string ?? "", StringComparer.Ordinal);
-        ParsedCommandLine parsed = CommandLine.Parse(flags, environment);
+        ParsedCommandLine parsed = CommandLine.Parse(flags, ProcessVariables.ReadAll());
         if (parsed.Failure is { } refused)
             throw new ArgumentException(refused, nameof(flags));
         return services.AddSingleton<IHostedService>(provider => new EtcdServerService(

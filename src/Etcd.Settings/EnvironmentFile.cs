@@ -1,10 +1,12 @@
 using System.Text;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Settings;
 
 /// <summary>Reads <c>NAME=value</c> lines by the rules of systemd's <c>EnvironmentFile=</c>: quotes and backslashes count, variables are
-/// not expanded, and a <c>#</c> after a value is part of it. A file for a shell may also have <c>export</c>.</summary>
+/// not expanded, and a <c>#</c> after a value is part of it. A file for a shell may also have <c>export</c>. On Windows, a backslash
+/// outside quotes is part of a path.</summary>
 public static class EnvironmentFile
 {
     private static readonly char[] s_blanks = [' ', '\t'];
@@ -36,7 +38,8 @@ public static class EnvironmentFile
             continuesComment = isComment && line.EndsWith('\\');
             at = isComment || equals < 0 ? end : at + equals + 1;
             // The value of a skipped line may also continue on further lines.
-            string value = ReadValue(text, ref at) ?? throw Wrong(path, text, start, "has a quote that is never closed");
+            string value = ReadValue(text, ref at, hasEscapes: skipsOtherLines || Os.IsUnix)
+                ?? throw Wrong(path, text, start, "has a quote that is never closed");
             if (isSetting)
                 variables[words[^1]] = value;
         }
@@ -81,7 +84,7 @@ public static class EnvironmentFile
 
     /// <param name="at">Ends at the line break after the value.</param>
     /// <returns>Null if a quote is not closed.</returns>
-    private static string? ReadValue(string text, ref int at)
+    private static string? ReadValue(string text, ref int at, bool hasEscapes)
     {
         var value = new StringBuilder();
         // Quotes count only at the start of the value, and directly after other quotes.
@@ -93,7 +96,7 @@ public static class EnvironmentFile
         int kept = value.Length;
         for (; at < text.Length && text[at] != '\n'; at++)
         {
-            bool isEscaped = text[at] == '\\' && at + 1 < text.Length;
+            bool isEscaped = hasEscapes && text[at] == '\\' && at + 1 < text.Length;
             if (isEscaped && text[++at] == '\n')
                 continue;
             value.Append(text[at]);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Settings;
 
@@ -10,8 +11,8 @@ public sealed partial record ServiceUnit(
 {
     private const int MatchMilliseconds = 10_000;
 
-    /// <summary>Where systemd looks for units; the first wins.</summary>
-    public static IReadOnlyList<string> Folders { get; } =
+    /// <summary>Where systemd looks for units; the first wins. Other systems have none.</summary>
+    public static IReadOnlyList<string> Folders { get; } = !Os.IsLinux ? [] :
         ["/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
 
     /// <summary>Those that exist. The last one wins.</summary>

@@ -29,7 +29,9 @@ public static class YamlFile
         catch (YamlException exception)
         {
             return $"{path} line {exception.Start.Line}: {exception.Message.TrimEnd('.')}; "
-                + "indent with spaces, write 'key: value', and put values with special characters in quotes";
+                + (exception.Message.Contains("escape", StringComparison.Ordinal)
+                    ? "put a value with backslashes, such as a path of Windows, in single quotes"
+                    : "indent with spaces, write 'key: value', and put values with special characters in quotes");
         }
         catch (Exception exception) when (exception is TextEncodingException or IOException or UnauthorizedAccessException)
         {

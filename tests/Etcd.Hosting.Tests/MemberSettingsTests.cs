@@ -47,6 +47,8 @@ public sealed class MemberSettingsTests : IDisposable
     [InlineData("A=\nB=x", "")]
     public void EnvironmentFile_Value_IsReadAsBySystemd(string text, string value)
     {
+        if (text.StartsWith("A=one,", StringComparison.Ordinal))
+            OsKind.Unix.Require("backslashes outside quotes that escape");
         Dictionary<string, string> variables = [];
 
         EnvironmentFile.Read(Write("etcd.conf", text), variables, skipsOtherLines: false);

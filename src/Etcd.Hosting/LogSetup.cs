@@ -22,7 +22,7 @@ public static class LogSetup
     /// <exception cref="IOException">A log file cannot be created.</exception>
     internal static void CheckFolders(ServerOptions options)
     {
-        foreach (string name in options.LogOutputs.Where(IsFile))
+        foreach (string name in options.LogOutputs.Where(static name => IsFile(name) && !FileStatus.IsStreamAt(name)))
         {
             string? folder = Path.GetDirectoryName(Path.GetFullPath(name));
             if (!Directory.Exists(folder))

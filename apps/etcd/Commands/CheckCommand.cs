@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
+using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -61,6 +62,11 @@ internal static class CheckCommand
 
     private static async Task<CheckReport> CheckServiceAsync(CancellationToken cancellationToken)
     {
+        if (!Os.IsLinux)
+        {
+            return new CheckReport().WithProblems(new BootException(
+                "the etcd service exists only on Linux", "name the member's settings with --config-file, or its flags after --"));
+        }
         try
         {
             ServerLaunch service = FindService(out string[] doubts);

@@ -71,6 +71,8 @@ internal static class OptionRules
 
     private static string? CheckSystem(ServerOptions options)
     {
+        if (!Os.IsUnix && options.Given.ContainsKey("auto-defrag") && options.Member.Backend.ShrinksAutomatically)
+            return "--auto-defrag does not work on Windows, where a file in use cannot shrink; remove it, and run `etcdctl defrag`";
         string? flag = Os.IsLinux ? null
             : options.SocketReusePort ? "--socket-reuse-port"
             : options.MemoryLock ? "--memory-mlock"

@@ -64,7 +64,7 @@ internal sealed class MaintenanceService(
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            string fix = failure is FileInUseException ? "close the program that has that file open"
+            string fix = failure is FileInUseException ? FileInUseException.CloseIt
                 : DiskErrors.IsNoSpace(failure) ? "make room on the member's disk"
                 : "check the member's disk, and the permissions of its data directory";
             // Compat: Go's etcd sends the system's error with this code, which clients do not retry.

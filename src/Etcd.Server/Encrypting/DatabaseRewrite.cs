@@ -44,7 +44,7 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     private EncryptionProblem Describe(Exception failure) => new($"cannot rewrite the database: {failure.Message}", failure switch
     {
         CorruptException => "replace this member",
-        FileInUseException => "close the program that has the database open",
+        FileInUseException => FileInUseException.CloseIt,
         NearQuotaException => $"start the member with --quota-backend-bytes={2 * backend.QuotaBytes}",
         _ => $"check the disk of {options.SnapDirectory}, and make room",
     });

@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Server.Snapshots;
 using Etcd.Wal;
 
@@ -61,7 +62,9 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or IOException and not WalFailedException)
         {
-            Problem = new($"cannot replace an old file: {failure.Message}", "check the data directory's disk and permissions");
+            Problem = new(
+                $"cannot replace an old file: {failure.Message}",
+                failure is FileInUseException ? FileInUseException.CloseIt : "check the data directory's disk and permissions");
         }
     }
 

@@ -139,6 +139,31 @@ public abstract class SystemTests(StandIn system)
         Assert.Contains($"{argument} works only on Linux", result.Error, StringComparison.Ordinal);
     }
 
+    /// <summary>The tool writes its file with one call, as the log does with a record.</summary>
+    [Fact]
+    public void Write_ThatFillsTheDiskHalfway_Fails()
+    {
+        RealTool.RequireRoot();
+        string disk = system.NewFolder(), input = Path.Combine(system.NewFolder(), "response.json");
+        File.WriteAllText(input, $$"""{"cert":"{{s_padding}}"}""");
+        RealTool.Run("mount", ["-t", "tmpfs", "-o", "size=16k", "small", disk]).Succeeded();
+        try
+        {
+            ToolResult result = system.Run(OurProgram.Jit("cfssljson"), "-bare", "-f", system.PathFor(input), system.PathFor(disk + "/a"));
+
+            Assert.Equal(1, result.ExitCode);
+            Assert.Empty(Directory.GetFiles(disk));
+        }
+        finally
+        {
+            RealTool.Run("umount", ["--lazy", disk]).Succeeded();
+        }
+    }
+
+    [Fact]
+    public void Check_OfTheService_SaysThatThereIsNone() =>
+        Assert.Contains("service exists only on Linux", system.Run(OurProgram.Jit("etcd"), "check").Output, StringComparison.Ordinal);
+
     private protected static async Task WriteAsync(DesktopMember member, string value)
     {
         for (int key = 0; key < Keys; key++)

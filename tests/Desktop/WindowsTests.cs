@@ -32,6 +32,42 @@ public sealed class WindowsTests(Wine wine) : SystemTests(wine), IClassFixture<W
     }
 
     [Fact]
+    public async Task Etcdctl_ReadsVariablesInAnyCase_AndRunsACmdFileByItsName()
+    {
+        using var member = new DesktopMember(Machine);
+        member.Start();
+        await WriteAsync(member, "any");
+        string folder = Machine.NewFolder();
+        File.WriteAllText(Path.Combine(folder, "tool.cmd"), "@echo ran %1\r\n");
+        string variables = $"Etcdctl_Endpoints={member.Url} WINEPATH='{Machine.PathFor(folder)}'";
+
+        ToolResult result = Machine.RunInShell($"{variables} \"$@\" --dial-timeout=3m lock name tool x", OurProgram.Jit("etcdctl"));
+
+        Assert.Equal("ran x", result.Succeeded().Output.Trim());
+    }
+
+    [Fact]
+    public async Task Restore_DataDirectoryOfAnEnvironmentFile_KeepsItsBackslashes()
+    {
+        using DesktopMember saved = new(Machine), restored = new(Machine);
+        saved.Start();
+        await WriteAsync(saved, "any");
+        await saved.PressControlCAsync();
+        string settings = restored.Data + ".env";
+        File.WriteAllText(settings, $"ETCD_DATA_DIR={Machine.PathFor(restored.Data)}\r\n");
+
+        Machine.Run(
+            OurProgram.Jit("etcdutl"), "restore", Machine.PathFor(saved.Database), "--skip-hash-check",
+            $"--env-file={Machine.PathFor(settings)}").Succeeded();
+
+        Assert.True(File.Exists(restored.Database));
+    }
+
+    [Fact]
+    public void AutomaticDefragmentation_IsRejectedByName() => Assert.Contains(
+        "--auto-defrag does not work on Windows", Machine.Run(OurProgram.Jit("etcd"), "--auto-defrag").Error, StringComparison.Ordinal);
+
+    [Fact]
     public void Console_ShowsLettersOutsideItsCodePage()
     {
         const string InTerminal = """SHELL=/bin/sh script -qc "stty cols 100 rows 30; '$1' '$2' Größe" /dev/null""";

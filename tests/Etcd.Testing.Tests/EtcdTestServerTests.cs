@@ -55,7 +55,8 @@ public sealed class EtcdTestServerTests
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Tls = true, RequiresClientCertificate = true }, Cancellation);
         using EtcdClient client = etcd.CreateClient();
-        EtcdClientOptions withoutCertificate = new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.UseTls(etcd.CertificateFiles!.Authority);
+        EtcdClientOptions withoutCertificate =
+            new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.UseTls(etcd.CertificateFiles!.Authority);
 
         await client.Kv.PutAsync("a", "b", Cancellation);
 

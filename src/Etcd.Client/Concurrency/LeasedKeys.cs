@@ -57,11 +57,13 @@ internal sealed class LeasedKeys(Session session)
             await session.Client.Watch.WaitForDeleteAsync(key, startRevision, end).ConfigureAwait(false);
             return null;
         }
-        catch (EtcdClientException problem) when (WatchOrigin.HasGoneBack(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
+        catch (EtcdClientException problem)
+            when (WatchOrigin.HasGoneBack(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
         {
             // A restore removes a key without an event, and may keep its lease. With --mark-compacted it looks like a compaction.
             session.RenewNow();
-            RangeResponse found = await session.Client.Kv.RangeAsync(KeyRange.One(key), end).ConfigureAwait(false);
+            RangeResponse found = await QueueKey.RepeatAsync(session, () => session.Client.Kv.RangeAsync(KeyRange.One(key), end), end)
+                .ConfigureAwait(false);
             if (found.Kvs is [var pair] && (pair.Lease == session.LeaseId || problem is WatchCanceledException))
                 return found.Header.Revision + 1;
             removed.ThrowIfCancellationRequested();

@@ -125,7 +125,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     }
 
     /// <summary>Repeats a step after temporary errors, while the session lasts. The step has to be safe to carry out twice.</summary>
-    private static async Task<T> RepeatAsync<T>(Session session, Func<Task<T>> step, CancellationToken cancellationToken)
+    public static async Task<T> RepeatAsync<T>(Session session, Func<Task<T>> step, CancellationToken cancellationToken)
     {
         while (true)
         {

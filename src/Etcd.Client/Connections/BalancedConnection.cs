@@ -178,8 +178,8 @@ internal sealed class BalancedConnection : IConnection
         _pool.Dispose();
     }
 
-    /// <summary>A login needs a quorum and takes time, so calls that need no quorum, and lease renewals, keep a token that is only in doubt.
-    /// </summary>
+    /// <summary>A login needs a quorum and takes time, so calls that need no quorum, and lease renewals, keep a token that is only in
+    /// doubt.</summary>
     private bool NeedsLogin(string path, IMessage? request)
     {
         if (!_tokens.HasCredentials)

@@ -28,7 +28,8 @@ internal sealed class TokenSource
 
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
-    /// <summary>For a cluster that may have been restored: <see cref="NeedsFetching"/> becomes true if the token names a log index.</summary>
+    /// <summary>For a cluster that may have been restored: <see cref="NeedsFetching"/> becomes true if the token names a log
+    /// index.</summary>
     /// <remarks>Compat: Go's etcd does not reject such a token, but waits for ever until its log has that index. A JWT has two dots.
     /// </remarks>
     public void Doubt()

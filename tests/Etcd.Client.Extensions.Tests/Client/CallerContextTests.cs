@@ -98,8 +98,8 @@ public sealed class CallerContextTests(SharedServer server)
     {
         var request = new AsyncLocal<string> { Value = "the first request" };
         var seen = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var client = new EtcdClient(
-            EtcdClientOptions.Parse(server.Etcd.ConnectionString) with { Interceptors = [new OnStream(() => seen.SetResult(request.Value))] });
+        var onStream = new OnStream(() => seen.TrySetResult(request.Value));
+        using var client = new EtcdClient(EtcdClientOptions.Parse(server.Etcd.ConnectionString) with { Interceptors = [onStream] });
         PutResponse put = await client.Kv.PutAsync(_key, "a");
 
         await client.WatchFromAsync(_key, put.Header.Revision).FirstAsync();

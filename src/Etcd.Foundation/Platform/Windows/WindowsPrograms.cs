@@ -1,6 +1,7 @@
 namespace Etcd.Foundation.Platform;
 
-/// <summary>Finds programs as the shell of Windows does. .NET tries only <c>.exe</c>, and tools such as npm are <c>.cmd</c> files.</summary>
+/// <summary>Finds programs as the shell of Windows does. .NET tries only <c>.exe</c>, and tools such as npm are <c>.cmd</c>
+/// files.</summary>
 public static class WindowsPrograms
 {
     /// <returns>The name itself on other systems, and if no file has it with an extension of <c>PATHEXT</c>.</returns>

@@ -42,6 +42,12 @@ public sealed class PlatformTests
         Assert.Empty(Sources("CA1416"));
     }
 
+    /// <summary>NuGet on Windows finds no file for a wildcard after a slash, and <c>dotnet pack</c> then fails.</summary>
+    [Fact]
+    public void Wildcards_InPackageSpecifications_UseBackslashes() => Assert.All(
+        Directory.GetFiles(Path.Combine(Repository.Root, "packaging", "nuget"), "*.nuspec"),
+        static path => Assert.DoesNotMatch(@"(src|exclude)=""(?=[^""]*\*)[^""]*/", File.ReadAllText(path)));
+
     private static bool IsOutside(string path) => !path.StartsWith(Seam, StringComparison.Ordinal);
 
     private static IEnumerable<string> Sources(string pattern) => Repository.Sources("src").Concat(Repository.Sources("apps"))

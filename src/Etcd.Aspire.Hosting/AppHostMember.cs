@@ -50,7 +50,7 @@ internal sealed class AppHostMember(EtcdResource resource, MemberAddress address
         {
             log.Error("the member cannot run", ("error", problem.Message));
             string state = address.Source.TrySetException(problem) ? KnownResourceStates.FailedToStart : KnownResourceStates.Exited;
-            await aspire.Notifications.PublishUpdateAsync(resource, shown => shown with { State = state, ExitCode = 1, Urls = [] });
+            await ShowAsync(aspire, shown => shown with { State = state, ExitCode = 1, Urls = [] });
         }
         finally
         {
@@ -77,13 +77,25 @@ internal sealed class AppHostMember(EtcdResource resource, MemberAddress address
         _health = new EtcdHealthCheck(client);
         address.Source.SetResult($"{clients.Host}:{clients.Port}");
         await aspire.Eventing.PublishAsync(new ConnectionStringAvailableEvent(resource, aspire.Services), _stopping.Token);
-        await aspire.Notifications.PublishUpdateAsync(resource, shown => shown with
+        await ShowAsync(aspire, shown => shown with
         {
             State = KnownResourceStates.Running,
             StartTimeStamp = DateTime.UtcNow,
             Urls = [new UrlSnapshot("console", $"{clients}console/", IsInternal: false)],
         });
         throw await server.Stopped.WaitAsync(_stopping.Token) ?? new InvalidOperationException("it was removed from its cluster");
+    }
+
+    private async Task ShowAsync(InitializeResourceEvent aspire, Func<CustomResourceSnapshot, CustomResourceSnapshot> change)
+    {
+        try
+        {
+            await aspire.Notifications.PublishUpdateAsync(resource, change);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The app host closes its service provider before it disposes the services, and this member is one of them.
+        }
     }
 
     // The member advertises its port to clients, so the number has to be known before it listens.

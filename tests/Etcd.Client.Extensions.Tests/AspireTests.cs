@@ -58,6 +58,19 @@ public sealed class AspireTests
     }
 
     [Fact]
+    public async Task AppHost_DisposedBeforeTheMemberIsShownAsRunning_EndsWithoutAnError()
+    {
+        IDistributedApplicationBuilder builder = NewBuilder();
+        EtcdResource store = builder.AddEtcd("store").OnConnectionStringAvailable(
+            static (_, _, stopping) => Task.WhenAny(Task.Delay(Timeout.Infinite, stopping))).Resource;
+        DistributedApplication app = builder.Build();
+        await InitializeAsync(builder, app, store);
+        await store.ConnectionStringExpression.GetValueAsync(Cancellation);
+
+        Assert.Null(await Record.ExceptionAsync(async () => await app.DisposeAsync()));
+    }
+
+    [Fact]
     public void AddEtcd_Published_TakesASecretParameter()
     {
         IDistributedApplicationBuilder builder = NewBuilder("--operation", "publish");
@@ -69,10 +82,16 @@ public sealed class AspireTests
     private static IDistributedApplicationBuilder NewBuilder(params string[] arguments) => DistributedApplication.CreateBuilder(
         new DistributedApplicationOptions { Args = [.. arguments, "--DcpPublisher:CliPath=unused", "--DcpPublisher:DashboardPath=unused"], DisableDashboard = true });
 
-    private static async Task<string> StartAsync(IDistributedApplicationBuilder builder, DistributedApplication app, EtcdResource resource)
+    private static Task InitializeAsync(IDistributedApplicationBuilder builder, DistributedApplication app, EtcdResource resource)
     {
         ResourceLoggerService logs = app.Services.GetRequiredService<ResourceLoggerService>();
-        await builder.Eventing.PublishAsync(new InitializeResourceEvent(resource, builder.Eventing, logs, app.ResourceNotifications, app.Services), Cancellation);
+        return builder.Eventing.PublishAsync(
+            new InitializeResourceEvent(resource, builder.Eventing, logs, app.ResourceNotifications, app.Services), Cancellation);
+    }
+
+    private static async Task<string> StartAsync(IDistributedApplicationBuilder builder, DistributedApplication app, EtcdResource resource)
+    {
+        await InitializeAsync(builder, app, resource);
         return await app.ResourceNotifications.WaitForResourceAsync(resource.Name, [KnownResourceStates.Running, .. KnownResourceStates.TerminalStates], Cancellation);
     }
 

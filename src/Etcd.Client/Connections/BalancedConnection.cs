@@ -43,6 +43,8 @@ internal sealed class BalancedConnection : IConnection
 
     public string? Token => _tokens.Current;
 
+    public (ulong ClusterId, long HighestRevision) Seen => _pool.Cluster.Seen;
+
     public ICallInvoker For(string endpoint)
     {
         if (_pool.Count == 1 && _pool.Texts[0] == endpoint)

@@ -5,7 +5,7 @@ using Google.Protobuf;
 
 namespace Etcd.Client.Connections;
 
-/// <summary>Checks that all endpoints belong to the cluster that answered first.</summary>
+/// <summary>Checks that all endpoints belong to the cluster that answered first, and notes how far its revision has come.</summary>
 /// <remarks>If an endpoint of that cluster changes its id, the cluster was replaced, as by a restore. One call reports that, and later calls use the
 /// new cluster.</remarks>
 internal sealed class ClusterIdCheck
@@ -17,13 +17,25 @@ internal sealed class ClusterIdCheck
 
     private readonly Lock _lock = new();
     private ulong _id;
+    private long _highestRevision;
+
+    /// <inheritdoc cref="IConnection.Seen"/>
+    public (ulong ClusterId, long HighestRevision) Seen => (Volatile.Read(ref _id), Volatile.Read(ref _highestRevision));
 
     /// <exception cref="RpcException">The response is from another cluster.</exception>
     public void Check(Endpoint endpoint, IMessage? response)
     {
         // A proxy leaves the id out of answers that it makes itself.
-        if (HeaderOf(response) is not { ClusterId: not 0 and var id } || (id == _id && id == endpoint.ClusterId))
+        if (HeaderOf(response) is not { ClusterId: not 0 and var id, Revision: var revision })
             return;
+        if (id != _id || id != endpoint.ClusterId)
+            CheckId(endpoint, id);
+        for (long highest = Volatile.Read(ref _highestRevision); highest < revision;)
+            highest = Interlocked.CompareExchange(ref _highestRevision, revision, highest);
+    }
+
+    private void CheckId(Endpoint endpoint, ulong id)
+    {
         lock (_lock)
         {
             ulong expected = _id, before = endpoint.ClusterId;

@@ -17,6 +17,10 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <summary>The auth token that calls carry; null: none.</summary>
     string? Token { get; }
 
+    /// <summary>The cluster that calls go to, and the highest revision that any response has shown, also before a restore.
+    /// Both are 0 if they are unknown.</summary>
+    (ulong ClusterId, long HighestRevision) Seen { get; }
+
     /// <summary>Calls that go to one member, whether or not it is among <see cref="Endpoints"/>.</summary>
     ICallInvoker For(string endpoint);
 

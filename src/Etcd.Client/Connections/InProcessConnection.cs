@@ -14,6 +14,8 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public string? Token => null;
 
+    public (ulong ClusterId, long HighestRevision) Seen => default;
+
     public ICallInvoker For(string endpoint) => server;
 
     public void ReplaceEndpoints(IReadOnlyList<string> endpoints)

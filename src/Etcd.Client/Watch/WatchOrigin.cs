@@ -18,6 +18,15 @@ internal sealed class WatchOrigin(IConnection connection, ByteString key)
 
     public static bool HasGoneBack(EtcdClientException problem) => problem.Description.StartsWith(WentBack, StringComparison.Ordinal);
 
+    /// <summary>Begins the history at the revision before the watch's first, which usually comes from the caller's read.</summary>
+    /// <remarks>A revision that the client has never seen may lie in the future, and a watch may wait for it.</remarks>
+    public void BeginAfter(long revision)
+    {
+        (ulong clusterId, long highestRevision) = connection.Seen;
+        if (revision > 0 && revision <= highestRevision)
+            (_clusterId, _highestRevision) = (clusterId, revision);
+    }
+
     /// <summary>Notes a response's header. A proxy leaves the cluster ID out of those that it makes up.</summary>
     public void Note(ResponseHeader? header)
     {
@@ -27,7 +36,7 @@ internal sealed class WatchOrigin(IConnection connection, ByteString key)
         _highestRevision = Math.Max(_highestRevision, header.Revision);
     }
 
-    /// <param name="created">The header with which a member has accepted the watch again.</param>
+    /// <param name="created">The header with which a member has accepted the watch.</param>
     /// <exception cref="RpcException">The watch cannot go on there, or the cluster has not responded.</exception>
     public async ValueTask CheckAsync(ResponseHeader? created, CancellationToken cancellationToken)
     {

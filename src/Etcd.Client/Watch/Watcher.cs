@@ -28,6 +28,7 @@ public sealed class Watcher : IAsyncDisposable
     private string? _token;
     private bool _isProgressWanted;
     private bool _hasBegun;
+    private bool _isResumed;
     private bool _needsToken;
     private volatile bool _isDisposed;
     private int _refusedTokens;
@@ -38,6 +39,7 @@ public sealed class Watcher : IAsyncDisposable
         _range = range;
         _options = options;
         _origin = new WatchOrigin(connection, range.Key);
+        _origin.BeginAfter(options.StartRevision - 1);
         _sharing = sharing;
         // Progress keeps a quiet watch's revision ahead of compactions. The owner of a stream asks for it explicitly.
         _asksForProgress = options.ProgressNotify || sharing is not null;
@@ -63,7 +65,10 @@ public sealed class Watcher : IAsyncDisposable
                 IStreamCall<WatchRequest, WatchResponse> stream = _stream ?? await OpenAsync(cancellationToken).ConfigureAwait(false);
                 response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
                 if (response is { Created: true, Canceled: false })
+                {
+                    (_isResumed, _hasBegun) = (_hasBegun, true);
                     await _origin.CheckAsync(response.Header, cancellationToken).ConfigureAwait(false);
+                }
             }
             catch (Exception problem) when (problem is RpcException or NoConnectionException)
             {
@@ -208,15 +213,13 @@ public sealed class Watcher : IAsyncDisposable
             await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
             return false;
         }
-        bool hadBegun = _hasBegun;
-        _hasBegun = true;
         _origin.Note(response.Header);
         if (response.Created)
         {
             if (NextRevision == 0)
                 NextRevision = response.Header.Revision + 1;
             _refusedTokens = 0;
-            return hadBegun && _options.ReportsResumption;
+            return _isResumed && _options.ReportsResumption;
         }
         if (response.Fragment)
         {

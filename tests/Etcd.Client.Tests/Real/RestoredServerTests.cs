@@ -76,6 +76,31 @@ public sealed class RestoredServerTests : IDisposable
         Assert.False(early.Lost.IsCancellationRequested);
     }
 
+    [Fact]
+    public async Task Watch_ThatFollowsAReadFromBeforeTheRestore_Throws_AndLaterOnesWork()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        await BackUpAsync(server);
+        await client.Kv.PutAsync("key", "lost", Cancelled);
+        RangeResponse stale = await client.Kv.RangeAsync("key", Cancelled);
+        await server.StopAsync();
+        await RestoreAsync(server);
+        RangeResponse fresh = await client.Kv.RangeAsync("key", Cancelled);
+        Task<KeyChange> FirstChangeAsync(long revision) =>
+            client.WatchFromAsync("key", revision, Cancelled).FirstAsync(Cancelled).AsTask().WaitAsync(Wait.Limit, Cancelled);
+
+        var problem = await Assert.ThrowsAsync<EtcdClientException>(() => FirstChangeAsync(stale.Header.Revision + 1));
+
+        Assert.StartsWith("the revision went back from 2 to 1", problem.Cause, StringComparison.Ordinal);
+        await WipedServerTests.WaitForWatchersAsync(server, 0);
+        Task<KeyChange> afterFresh = FirstChangeAsync(fresh.Header.Revision + 1), ofTheFuture = FirstChangeAsync(4);
+        await WipedServerTests.WaitForWatchersAsync(server, 2);
+        for (int revision = 2; revision <= 4; revision++)
+            await client.Kv.PutAsync("key", $"{revision}", Cancelled);
+        Assert.Equal(("2", "4"), ((await afterFresh).Value, (await ofTheFuture).Value));
+    }
+
     private async Task BackUpAsync(RealEtcd server)
     {
         await server.StopAsync();

@@ -62,8 +62,8 @@ internal sealed class LeasedKeys(Session session)
         {
             // A restore removes a key without an event, and may keep its lease. With --mark-compacted it looks like a compaction.
             session.RenewNow();
-            RangeResponse found = await QueueKey.RepeatAsync(session, () => session.Client.Kv.RangeAsync(KeyRange.One(key), end), end)
-                .ConfigureAwait(false);
+            RangeResponse found =
+                await session.RepeatAsync(() => session.Client.Kv.RangeAsync(KeyRange.One(key), end), end).ConfigureAwait(false);
             if (found.Kvs is [var pair] && (pair.Lease == session.LeaseId || problem is WatchCanceledException))
                 return found.Header.Revision + 1;
             removed.ThrowIfCancellationRequested();

@@ -130,7 +130,7 @@ internal sealed class LockQueue
         }
     }
 
-    private bool MayPass(EtcdClientException problem) => QueueKey.MayPass(problem, _client) || problem.Code == StatusCode.ResourceExhausted;
+    private bool MayPass(EtcdClientException problem) => Session.MayPass(problem, _client) || problem.Code == StatusCode.ResourceExhausted;
 
     /// <summary>The key just before this one in the queue.</summary>
     private async Task<(KeyValue? Older, ResponseHeader Header)> FindOlderAsync(QueueKey place, CancellationToken cancellationToken)

@@ -1,5 +1,3 @@
-using Etcd.Client.Connections;
-using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -13,7 +11,6 @@ namespace Etcd.Client;
 /// <param name="Owner">The first key of the queue at that moment; null if the queue was empty.</param>
 internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldValue, KeyValue? Owner, ResponseHeader Header)
 {
-    private static readonly TimeSpan s_pauseBeforeRetry = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     /// <summary>Writes the key unless it exists already, and reads who is first.</summary>
@@ -35,7 +32,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
         if (session.Departures.Unconfirmed(key) is { } revision)
             await DeleteAsync(session, key, revision).WaitAsync(cancellationToken).ConfigureAwait(false);
         int attempts = 0;
-        Task<QueueKey> entering = RepeatAsync(session, WriteAsync, session.Expired);
+        Task<QueueKey> entering = session.RepeatAsync(WriteAsync, session.Expired);
         try
         {
             return await entering.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -79,7 +76,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     /// <summary>Waits until every older key has been deleted.</summary>
     /// <exception cref="SessionExpiredException">This key has been deleted as well: its lease ended.</exception>
     public Task<ResponseHeader> WaitForOlderAsync(Session session, string prefix, CancellationToken cancellationToken) =>
-        RepeatAsync(session, () => WaitForOlderAsync(session.Client, prefix, cancellationToken), cancellationToken);
+        session.RepeatAsync(() => WaitForOlderAsync(session.Client, prefix, cancellationToken), cancellationToken);
 
     private async Task<ResponseHeader> WaitForOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)
     {
@@ -116,37 +113,13 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     public static Task<TxnResponse> DeleteAsync(Session session, ByteString key, long revision)
     {
         session.Keys.Remove(key);
-        Task<TxnResponse> deleting = RepeatAsync(session, () => session.Client.Kv.Txn()
+        Task<TxnResponse> deleting = session.RepeatAsync(() => session.Client.Kv.Txn()
             .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
             .Then(Operation.Delete(KeyRange.One(key)))
             .CommitAsync(session.Expired), session.Expired);
         session.Departures.Add(key, deleting, revision);
         return deleting;
     }
-
-    /// <summary>Repeats a step after temporary errors, while the session lasts. The step has to be safe to carry out twice.</summary>
-    public static async Task<T> RepeatAsync<T>(Session session, Func<Task<T>> step, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return await step().ConfigureAwait(false);
-            }
-            catch (EtcdClientException problem) when (MayPass(problem, session.Client))
-            {
-                await Task.Delay(s_pauseBeforeRetry, cancellationToken).ConfigureAwait(false);
-                if (session.Lost.IsCancellationRequested)
-                    throw;
-            }
-        }
-    }
-
-    // A member that restarts forgets even a token that the client has just fetched.
-    public static bool MayPass(EtcdClientException problem, EtcdClient client) =>
-        RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
-        || WatchOrigin.HasGoneBack(problem)
-        || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
     public Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
 }

@@ -1,3 +1,5 @@
+using Etcd.Client.Connections;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
@@ -11,6 +13,7 @@ public sealed class Session : IAsyncDisposable
     public const long DefaultTtlSeconds = 60;
 
     private static readonly TimeSpan s_closingLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_pauseBeforeRetry = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _closing = new();
     private readonly CancellationTokenSource _lost = new();
@@ -146,6 +149,31 @@ public sealed class Session : IAsyncDisposable
             return null;
         }
     }
+
+    /// <summary>Repeats a step after temporary errors, while the session lasts. The step has to be safe to carry out twice.</summary>
+    internal async Task<T> RepeatAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                return await step().ConfigureAwait(false);
+            }
+            catch (EtcdClientException problem) when (MayPass(problem, Client))
+            {
+                await Task.Delay(s_pauseBeforeRetry, cancellationToken).ConfigureAwait(false);
+                if (Lost.IsCancellationRequested)
+                    throw;
+            }
+        }
+    }
+
+    /// <summary>Whether the error is temporary for a session's work.</summary>
+    /// <remarks>A member that restarts forgets even a token that the client has just fetched.</remarks>
+    internal static bool MayPass(EtcdClientException problem, EtcdClient client) =>
+        RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
+        || WatchOrigin.HasGoneBack(problem)
+        || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
     /// <summary>Ends the session as if its lease had expired, which it then does.</summary>
     internal void GiveUp()

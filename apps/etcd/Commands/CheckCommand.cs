@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
-using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -62,10 +61,10 @@ internal static class CheckCommand
 
     private static async Task<CheckReport> CheckServiceAsync(CancellationToken cancellationToken)
     {
-        if (!Os.IsLinux)
+        if (PackagedService.WhyImpossible is { } reason)
         {
-            return new CheckReport().WithProblems(new BootException(
-                "the etcd service exists only on Linux", "name the member's settings with --config-file, or its flags after --"));
+            return new CheckReport().WithProblems(
+                new BootException(reason, "name the member's settings with --config-file, or its flags after --"));
         }
         try
         {

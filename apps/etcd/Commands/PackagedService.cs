@@ -26,11 +26,14 @@ internal static class PackagedService
     private static readonly string[] s_conflicting =
         ["DAEMON_ARGS", "ETCD_CONFIG_FILE", "ETCD_DATA_DIR", "ETCD_WAL_DIR", "ETCD_MANAGED_DIR"];
 
+    /// <summary>Why this system cannot have the service; null if it can.</summary>
+    public static string? WhyImpossible => Os.IsLinux ? null : "the etcd service exists only on Linux";
+
     /// <exception cref="JoinException">This user cannot set the service up, or it has been set up in another way.</exception>
     public static void Check(MemberFolder folder)
     {
-        if (!Os.IsLinux)
-            throw new JoinException("the etcd service exists only on Linux", WithoutService);
+        if (WhyImpossible is { } reason)
+            throw new JoinException(reason, WithoutService);
         if (!s_unitFolders.Any(static prefix => File.Exists($"{prefix}/systemd/system/etcd.service")))
             throw new JoinException("etcd.service is not installed", $"install the .deb, the RPM or the tarball; {WithoutService}");
         if (!Environment.IsPrivilegedProcess)

@@ -2,6 +2,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Audit.Records;
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -49,7 +50,8 @@ internal sealed class EncryptionService(IMember member, Rights rights, ResponseH
         }
         catch (IOException failure)
         {
-            return new GrpcStatus(StatusCode.FailedPrecondition, $"cannot begin a log segment: {failure.Message}; make room on the disk");
+            string fix = DiskErrors.SimpleFixFor(failure, "the disk") ?? "check the disk, and make room";
+            return new GrpcStatus(StatusCode.FailedPrecondition, $"cannot begin a log segment: {failure.Message}; {fix}");
         }
     }
 

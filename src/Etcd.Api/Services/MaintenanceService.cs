@@ -64,9 +64,8 @@ internal sealed class MaintenanceService(
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            string fix = failure is FileInUseException ? FileInUseException.CloseIt
-                : DiskErrors.IsNoSpace(failure) ? "make room on the member's disk"
-                : "check the member's disk, and the permissions of its data directory";
+            string fix = DiskErrors.SimpleFixFor(failure, "the member's disk")
+                ?? "check the member's disk, and the permissions of its data directory";
             // Compat: Go's etcd sends the system's error with this code, which clients do not retry.
             return new GrpcStatus(StatusCode.Unknown, $"{failure.Message}; {fix}");
         }

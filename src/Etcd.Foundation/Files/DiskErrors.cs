@@ -18,6 +18,14 @@ public static class DiskErrors
     public static string FixFor(string files) =>
         $"check the disk and the file system that hold {files} (dmesg shows what the kernel found); after a failed write, mount it again";
 
+    /// <summary>What to do about a file that another program holds, or a full disk. Neither is a sign of damage.</summary>
+    /// <param name="disk">How the fix names the disk.</param>
+    /// <returns>Null for any other error.</returns>
+    public static string? SimpleFixFor(Exception error, string disk = "that disk") =>
+        error is FileInUseException ? "close the program that has that file open"
+        : IsNoSpace(error.GetBaseException()) ? $"make room on {disk}"
+        : null;
+
     /// <summary>Whether it is certain that so many bytes do not fit into an existing directory.</summary>
     public static bool LacksRoom(this IFileSystem files, string directory, long bytes, out long freeBytes)
     {

@@ -69,8 +69,8 @@ internal static class DataDirectory
     {
         if (DiskErrors.IsNoSpace(problem))
             return new BootException($"no space left on device: {problem.Message}", $"free some space where {options.DataDirectory} is, then start again; nothing is lost", cause: problem);
-        if (problem is FileInUseException)
-            return new BootException(problem.Message, FileInUseException.Fix, cause: problem);
+        if (DiskErrors.SimpleFixFor(problem) is { } fix)
+            return new BootException(problem.Message, $"{fix}, and start again; nothing is lost", cause: problem);
         AccessProblem? access = new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory }
             .Where(files.DirectoryExists).SelectMany(folder => FilesOf(files, folder)).Select(files.FindAccessProblem).FirstOrDefault(static found => found is not null);
         string folders = options.WalDirectory.Length > 0 ? $"{options.DataDirectory} and {options.WalDirectory}" : options.DataDirectory;

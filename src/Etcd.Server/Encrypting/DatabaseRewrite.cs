@@ -44,9 +44,9 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     private EncryptionProblem Describe(Exception failure) => new($"cannot rewrite the database: {failure.Message}", failure switch
     {
         CorruptException => "replace this member",
-        FileInUseException => FileInUseException.CloseIt,
         NearQuotaException => $"start the member with --quota-backend-bytes={2 * backend.QuotaBytes}",
-        _ => $"check the disk of {options.SnapDirectory}, and make room",
+        _ => DiskErrors.SimpleFixFor(failure, $"the disk of {options.SnapDirectory}")
+            ?? $"check the disk of {options.SnapDirectory}, and make room",
     });
 
     private EncryptionProblem? FindLackOfRoom()

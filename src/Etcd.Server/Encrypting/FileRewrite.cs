@@ -64,7 +64,7 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         {
             Problem = new(
                 $"cannot replace an old file: {failure.Message}",
-                failure is FileInUseException ? FileInUseException.CloseIt : "check the data directory's disk and permissions");
+                DiskErrors.SimpleFixFor(failure) ?? "check the data directory's disk and permissions");
         }
     }
 

@@ -96,8 +96,7 @@ public sealed class MemberRun
             null => End(RunEnd.Removed, Replacement.OfRemoved(Options, Member.MemberId, members)),
             BootException explained => explained,
             AmbiguousNameException name => Broken(name.Fix),
-            FileInUseException => Broken(FileInUseException.Fix),
-            _ when DiskErrors.IsNoSpace(cause.GetBaseException()) => Broken("make room on that disk, and start it again"),
+            _ when DiskErrors.SimpleFixFor(cause) is { } fix => Broken($"{fix}, and start it again"),
             _ => Broken(Replacement.CureFor(Options, Member.MemberId, members, hasData: true)),
         };
 

@@ -205,5 +205,14 @@ public sealed class RealFileSystemTests : IDisposable
         Assert.True(DiskErrors.IsNoSpace(noSpace));
         Assert.False(DiskErrors.IsNoSpace(new IOException("other")));
         Assert.False(DiskErrors.IsNoSpace(new InvalidOperationException { HResult = 28 }));
+        Assert.Equal("make room on that disk", DiskErrors.SimpleFixFor(new IOException("cannot save", noSpace)));
+    }
+
+    [Fact]
+    public void SimpleFixFor_HeldFile_IsToldFromOtherErrors()
+    {
+        var other = new IOException("other");
+        Assert.Equal("close the program that has that file open", DiskErrors.SimpleFixFor(new FileInUseException(other)));
+        Assert.Null(DiskErrors.SimpleFixFor(other));
     }
 }

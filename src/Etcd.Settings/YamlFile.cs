@@ -29,7 +29,7 @@ public static class YamlFile
         catch (YamlException exception)
         {
             return $"{path} line {exception.Start.Line}: {exception.Message.TrimEnd('.')}; "
-                + (exception.Message.Contains("escape", StringComparison.Ordinal)
+                + (IsAboutAnEscape(exception)
                     ? "put a value with backslashes, such as a path of Windows, in single quotes"
                     : "indent with spaces, write 'key: value', and put values with special characters in quotes");
         }
@@ -38,6 +38,11 @@ public static class YamlFile
             return DescribeUnreadable(path, exception);
         }
     }
+
+    /// <summary>In double quotes, the <c>\U</c> of <c>C:\Users</c> begins a character's hexadecimal code.</summary>
+    private static bool IsAboutAnEscape(YamlException exception) =>
+        exception.Message.Contains("escape", StringComparison.Ordinal)
+        || exception.Message.Contains("hexadecimal", StringComparison.Ordinal);
 
     internal static string DescribeUnreadable(string path, Exception exception) => exception switch
     {

@@ -93,6 +93,16 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal(1, parsed.ExitCode);
     }
 
+    [Theory]
+    [InlineData(@"C:\data")]
+    [InlineData(@"C:\Users\me\data")]
+    [InlineData(@"C:\x\data")]
+    public void Parse_WindowsPathInDoubleQuotes_AsksForSingleQuotes(string path)
+    {
+        Assert.Contains("such as a path of Windows, in single quotes", Parse($"data-dir: \"{path}\"\n").Failure, StringComparison.Ordinal);
+        Assert.Equal(path, Parse($"data-dir: '{path}'\n").Options.DataDir);
+    }
+
     [Fact]
     public void Parse_MissingFile_IsRefusedInEtcdsWords()
     {

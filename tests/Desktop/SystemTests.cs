@@ -13,6 +13,9 @@ public abstract class SystemTests(StandIn system)
     /// <summary>Together they make the database outgrow its map several times.</summary>
     private static readonly string s_padding = new('x', 50_000);
 
+    /// <summary>One example listens on etcd's usual ports, and the stand-ins share a network.</summary>
+    private static readonly Lock s_usualPorts = new();
+
     protected StandIn Machine => system;
 
     [Theory]
@@ -26,7 +29,10 @@ public abstract class SystemTests(StandIn system)
     [Fact]
     public void Examples_OfTheGuide_Run()
     {
-        ToolResult result = system.Run(GuideProgram.Build(system.NewFolder(), system.HasTls));
+        string program = GuideProgram.Build(system.NewFolder(), system.HasTls);
+        ToolResult result;
+        lock (s_usualPorts)
+            result = system.Run(program);
 
         Assert.True(result.ExitCode == 0, result.Output + result.Error);
         Assert.EndsWith($"{GuideFragment.ReadAll().Count} examples ran", result.Output.Trim(), StringComparison.Ordinal);

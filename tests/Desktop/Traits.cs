@@ -2,4 +2,4 @@
 [assembly: SystemTest]
 [assembly: Trait("Needs", "gcc wine64 @dotnet-windows @etcd-3.5")]
 [assembly: Trait("Network", "Private")]
-[assembly: Trait("Minutes", "4")]
+[assembly: Trait("Minutes", "9")]

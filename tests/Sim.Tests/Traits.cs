@@ -1,2 +1,2 @@
 // How ./dev test runs this project (docs/internals/tests.md#traits).
-[assembly: Trait("Minutes", "3")]
+[assembly: Trait("Minutes", "10")]

@@ -43,7 +43,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];
         if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
-        return new Diagnosis(Healthy(facts), [.. findings.Select(finding => Render(finding, mayLackService))])
+        return new Diagnosis(Healthy(facts), [.. findings.Select(finding => Render(finding, facts, mayLackService))])
         {
             NotChecked =
             [
@@ -100,11 +100,11 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         Machines = quorum.Machines,
     };
 
-    private static Finding Render(Finding finding, bool mayLackService)
+    private static Finding Render(Finding finding, ClusterFacts facts, bool mayLackService)
     {
         if (finding.Action is not { } action)
             return finding;
-        Instruction step = Deployment.Of(finding.Machines, mayLackService).Render(action, finding.ActionArgument);
+        Instruction step = Deployment.Of(facts.Members, finding.Machines, mayLackService).Render(action, finding.ActionArgument);
         string fix = finding.Fix.Length > 0 && step.Note.Length > 0 ? $"{finding.Fix}; {step.Note}" : finding.Fix + step.Note;
         return finding with { Cure = step.Command, Machines = step.Machines, Fix = fix };
     }

@@ -26,7 +26,8 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>A healthy cluster shows this for a moment, too. It counts only if a later look finds it again.</summary>
     public bool MayPass { get; init; }
 
-    /// <summary>A command for a POSIX shell that fixes it, or that names the cause where no single command can.</summary>
+    /// <summary>A command for a POSIX shell that fixes it, or that names the cause where no single command can. Empty if
+    /// only <see cref="Fix"/> can say it.</summary>
     public string Cure { get; init; } = "";
 
     /// <summary>What to do, in the member's own words; empty if the command says it all.</summary>

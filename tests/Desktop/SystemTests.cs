@@ -170,6 +170,17 @@ public abstract class SystemTests(StandIn system)
     public void Check_OfTheService_SaysThatThereIsNone() =>
         Assert.Contains("service exists only on Linux", system.Run(OurProgram.Jit("etcd"), "check").Output, StringComparison.Ordinal);
 
+    [Fact]
+    public void Doctor_ForAStoppedMember_AdvisesNoService()
+    {
+        using var stopped = new DesktopMember(system);
+
+        string report = system.Run(OurProgram.Jit("etcdctl"), $"--endpoints={stopped.Url}", "doctor").Output;
+
+        Assert.Contains("with the same command as before", report, StringComparison.Ordinal);
+        Assert.DoesNotContain("systemctl", report, StringComparison.Ordinal);
+    }
+
     private protected static async Task WriteAsync(DesktopMember member, string value)
     {
         for (int key = 0; key < Keys; key++)

@@ -18,6 +18,15 @@ public sealed class ActionTests
     });
 
     [Fact]
+    public void EachAction_OutsideLinux_SaysWhatToDoWithoutLinuxsPrograms() => Assert.All(Enum.GetValues<MachineAction>(), static action =>
+    {
+        Instruction step = new LocalProcesses().Render(action, "argument");
+
+        Assert.NotEmpty(step.Command + step.Note);
+        Assert.DoesNotMatch(@"\b(systemctl|journalctl|timedatectl|apt|ionice|ss)\b|/proc|/etc", step.Command + step.Note);
+    });
+
+    [Fact]
     public void EachAction_ThatNeedsTheService_SaysWhatToDoWithoutIt() => Assert.All(Enum.GetValues<MachineAction>(), static action =>
     {
         Instruction packaged = Deployment.Of(["m"]).Render(action, "argument");

@@ -1,4 +1,7 @@
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
 using Etcd.Doctor.Security;
+using Etcd.Foundation.Platform;
 using Etcd.Networking.Dns;
 
 namespace Etcd.Doctor.Actions;
@@ -7,6 +10,14 @@ namespace Etcd.Doctor.Actions;
 /// written already suits its deployment, and stays as it is.</summary>
 internal abstract class Deployment
 {
+    /// <summary>Also recognizes a cluster that runs on this machine without systemd.</summary>
+    /// <param name="cluster">All members, because a finding about a cluster that does not respond names no machine. One that has never
+    /// started has no endpoint.</param>
+    public static Deployment Of(IEnumerable<MemberFacts> cluster, IReadOnlyList<string> machines, bool mayLackService = false) =>
+        !Os.IsLinux && cluster.All(static member => member.Endpoint.Length == 0 || LocalUrls.IsLocal(member.Endpoint))
+            ? new LocalProcesses()
+            : Of(machines, mayLackService);
+
     /// <summary>Recognizes pods by their host names, because a member that is down cannot say what it is.</summary>
     /// <param name="mayLackService">See <see cref="SetupFolder"/>.</param>
     public static Deployment Of(IReadOnlyList<string> machines, bool mayLackService = false) =>
@@ -26,6 +37,7 @@ internal abstract class Deployment
 }
 
 /// <summary>An action as the operator carries it out.</summary>
+/// <param name="Command">Empty if no command can be known; the note then says what to do.</param>
 /// <param name="Machines">Where the command has to run; empty if it can run anywhere.</param>
 /// <param name="Note">What the command leaves unsaid; may be empty.</param>
 internal sealed record Instruction(string Command, IReadOnlyList<string> Machines, string Note = "");

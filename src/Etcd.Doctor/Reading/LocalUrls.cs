@@ -24,6 +24,7 @@ public static class LocalUrls
             : member;
     }
 
-    private static bool IsLocal(string url) => url.StartsWith("unix", StringComparison.Ordinal)
+    /// <summary>Whether a URL leads to the machine on which it is used.</summary>
+    public static bool IsLocal(string url) => url.StartsWith("unix", StringComparison.Ordinal)
         || (Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && (parsed.IsLoopback || parsed.Host is "0.0.0.0" or "[::]"));
 }

@@ -34,7 +34,9 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
                         .Distinct(StringComparer.Ordinal)]
                     : [],
             })
-            .Select(static seen => seen.Fix is { IsLocal: true } fix ? Deployment.Of(seen.Machines).Render(seen, fix) : seen)
+            .Select(seen => seen.Fix is { IsLocal: true } fix
+                ? Deployment.Of(Facts.Members.Select(static one => one.Member), seen.Machines).Render(seen, fix)
+                : seen)
             .OrderByDescending(static observation => observation.Outcome),
     ];
 

@@ -142,7 +142,8 @@ internal static class DoctorCommand
             text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{Printable(finding.What)}{since}\n");
             if (finding.Fix.Length > 0)
                 text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {Printable(finding.Fix)}\n");
-            text.Append(CultureInfo.InvariantCulture, $"{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");
+            if (finding.Cure.Length > 0)
+                text.Append(CultureInfo.InvariantCulture, $"{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");
         }
         return text.ToString();
     }

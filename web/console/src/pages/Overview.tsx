@@ -88,7 +88,7 @@ function Problem({ finding, causes, now, note, isFirst }: ProblemProps) {
       {explain(finding, causes).map((line) => <p key={line}>{line}</p>)}
       <div class="cure">
         {finding.since && <span class="since">{since(finding.since, now)}</span>}
-        <Command text={finding.cure} where={finding.machine} />
+        {finding.cure && <Command text={finding.cure} where={finding.machine} />}
       </div>
     </>
   );

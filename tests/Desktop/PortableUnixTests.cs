@@ -1,3 +1,4 @@
+using System.Globalization;
 using Etcd.TestKit;
 
 namespace Desktop;
@@ -18,6 +19,21 @@ public sealed class PortableUnixTests(StandIn unix) : SystemTests(unix), IClassF
 
         Assert.Equal(141, Run($"ETCDCTL_API=2 \"$@\" --endpoints={member.Url} --total-timeout=3m cluster-health --forever"));
         Assert.Equal(141, Run($"\"$@\" --endpoints={member.Url} --dial-timeout=3m make-mirror --prefix=k --dest-prefix=m {member.Url}"));
+    }
+
+    /// <summary>Sparse files would let a full disk stop the member. Wine makes them, unlike NTFS, so Windows has no such test.</summary>
+    [Fact]
+    public async Task LogAndReserve_HaveTheirSpaceOnTheDisk()
+    {
+        using var member = new DesktopMember(Machine);
+        member.Start();
+        await WriteAsync(member, "any");
+        string[] files = [Directory.GetFiles(member.Data + "/member/wal", "*.wal").Single(), member.Database + ".tmp.reserve"];
+        await Wait.UntilAsync(() => new FileInfo(files[1]) is { Exists: true, Length: > 0 }, "the member makes no reserve");
+
+        Assert.All(files, static file => Assert.InRange(
+            long.Parse(RealTool.Run("du", ["--block-size=1", file]).Succeeded().Output.Split('\t')[0], CultureInfo.InvariantCulture),
+            new FileInfo(file).Length, long.MaxValue));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ internal sealed unsafe class LinuxFiles : UnixFiles
             throw new IOException(
                 error == Errno.NoSpace ? "no space left on device" : $"fallocate: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
-        base.Preallocate(file, length);
+        RandomAccess.SetLength(file, length);
     }
 
     public override bool TryLock(SafeFileHandle file, FileLockKind kind, string path)

@@ -53,6 +53,12 @@ internal unsafe class UnixFiles : OsFiles
         Sync(handle, path);
     }
 
+    public override void Preallocate(SafeFileHandle file, long length)
+    {
+        RuntimeAllocation.Reserve(file, length);
+        base.Preallocate(file, length);
+    }
+
     /// <summary>Compat: without Linux's locks, Go's etcd takes a flock of the log too.</summary>
     public override bool TryLock(SafeFileHandle file, FileLockKind kind, string path) =>
         IsGranted(Libc.flock(file, (kind == FileLockKind.FlockShared ? LockShared : LockExclusive) | LockNonBlocking), path);

@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Repairing;
 
@@ -7,6 +8,8 @@ namespace Etcd.Server;
 /// <summary>How a member ends by itself: because something broke, or because it was removed from its cluster.</summary>
 internal sealed class MemberEnd(Logger log)
 {
+    private const string Stops = "the member stops: going on could lose data";
+
     /// <summary>A member that is to start again in this process must first stop in order, which waits for slow clients.</summary>
     private static readonly TimeSpan s_restartLimit = TimeSpan.FromSeconds(20);
 
@@ -33,8 +36,10 @@ internal sealed class MemberEnd(Logger log)
             exception = new DamageException(exception.Message, exception);
         if (exception is DamageException)
             log.Error("the member stops because of damage", LogField.Error(exception));
+        else if (DiskErrors.SimpleFixFor(exception) is { } fix)
+            log.Fatal(Stops, LogField.Error(exception), ("cure", $"{fix}, and start it again; nothing is lost"));
         else
-            log.Fatal("the member stops: going on could lose data", LogField.Error(exception));
+            log.Fatal(Stops, LogField.Error(exception));
         Failing?.Invoke();
         _ended.TrySetResult(exception);
     }

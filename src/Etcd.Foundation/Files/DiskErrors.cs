@@ -23,7 +23,8 @@ public static class DiskErrors
     /// <returns>Null for any other error.</returns>
     public static string? SimpleFixFor(Exception error, string disk = "that disk") =>
         error is FileInUseException ? "close the program that has that file open"
-        : IsNoSpace(error.GetBaseException()) ? $"make room on {disk}"
+        : IsNoSpace(error) ? $"make room on {disk}"
+        : error.InnerException is { } cause ? SimpleFixFor(cause, disk)
         : null;
 
     /// <summary>Whether it is certain that so many bytes do not fit into an existing directory.</summary>

@@ -39,6 +39,20 @@ public sealed unsafe class FilesInUseTests : IDisposable
     }
 
     [Fact]
+    public void Rename_OfAFileThatAnotherProgramHolds_WorksOrNamesThatFile()
+    {
+        using IFile held = Create("0.tmp", 1);
+        using var other = File.OpenHandle(held.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+
+        Exception? failure = Record.Exception(() => s_files.Rename(held.Path, _folder.Combine("new")));
+
+        if (OperatingSystem.IsWindows())
+            Assert.StartsWith($"rename {held.Path}: ", Assert.IsType<FileInUseException>(failure).Message, StringComparison.Ordinal);
+        else
+            Assert.Null(failure);
+    }
+
+    [Fact]
     public void Delete_OfAMappedFile_FreesItsNameAtOnce()
     {
         using IFile old = Create("db", 1);

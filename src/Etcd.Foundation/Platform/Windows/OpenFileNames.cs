@@ -83,9 +83,11 @@ internal static class OpenFileNames
         {
             return false;
         }
-        catch
+        catch (Exception failure)
         {
             Settle(to);
+            if (failure.GetType() == typeof(IOException))
+                throw Naming("rename", from, failure);
             throw;
         }
     }
@@ -109,9 +111,13 @@ internal static class OpenFileNames
         }
         catch (IOException failure)
         {
-            throw new IOException($"remove {path}: {failure.Message}", failure.HResult); // .NET's message names no file.
+            throw Naming("remove", path, failure);
         }
     }
+
+    /// <summary>Adds the file to the error of a move, because .NET's message names none.</summary>
+    private static IOException Naming(string call, string path, Exception failure) =>
+        new($"{call} {path}: {failure.Message}", failure.HResult);
 
     /// <summary>Asks only for the right that the rename had, so that a program which has allowed the rename cannot prevent this.</summary>
     private static void DeleteOnClose(string path)

@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Repairing;
@@ -156,6 +157,8 @@ internal sealed class Defragmenter : IDisposable
         if (lackOfRoom is null)
             yield break;
         _log.Info("the database is packed in place, and its free pages are overwritten", ("reason", lackOfRoom.Message));
+        if (!Os.IsUnix)
+            _log.Warn("on Windows the database file keeps its size without a copy", ("cure", "make room, and defragment again"));
         foreach (TimeSpan pause in MovePages(Defragmentation.Thorough(_backend, PagesPerStep), restPerWork: 0))
             yield return pause;
         foreach (bool hasWorked in FileCleaning.Erase(_backend, FileCleaning.StepBytes))

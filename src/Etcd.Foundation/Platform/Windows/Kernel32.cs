@@ -22,6 +22,9 @@ internal static unsafe partial class Kernel32
     private static partial SafeFileHandle CreateFileW(
         string path, uint access, FileShare share, nint security, FileMode disposition, uint flags, nint template);
 
+    [LibraryImport("kernel32", StringMarshalling = StringMarshalling.Utf16)]
+    public static partial int GetDiskFreeSpaceExW(string directory, out long freeForUser, out long total, out long free);
+
     [LibraryImport("kernel32")]
     public static partial nint GetStdHandle(int stream);
 

@@ -129,6 +129,10 @@ internal sealed unsafe class WindowsFiles : OsFiles
 
     public override void RenameDirectory(string from, string to) => OtherPrograms.WaitFor(() => Directory.Move(from, to));
 
+    /// <summary>.NET asks the drive letter, but a folder may be another volume or a network share.</summary>
+    public override long? FreeBytes(string directory) =>
+        Kernel32.GetDiskFreeSpaceExW(Path.GetFullPath(directory) + '\\', out long free, out _, out _) != 0 ? free : null;
+
     private static SafeFileHandle OpenOnce(string path, FileOpenMode mode, UnixFileMode permissions)
     {
         FileMode creation = mode switch

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Restoring.Job;
 
 namespace Etcd.Restoring;
@@ -22,7 +23,10 @@ internal static class RestoreFlags
     public static void Check(FlagSet flags, string source)
     {
         if (Directory.Exists(source))
-            throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write file://{Path.GetFullPath(source)}");
+        {
+            string url = PosixShell.Quote($"file://{Path.GetFullPath(source)}");
+            throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write {url}");
+        }
         if (RestoreSource.IsArchive(source))
             Reject([SkipHashCheck], "with an archive");
         else

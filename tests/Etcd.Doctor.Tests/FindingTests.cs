@@ -266,7 +266,7 @@ public sealed class FindingTests
     public void Watchers_SomeLag_ShowsTheirConnections() =>
         Assert.Equal("ss --tcp --numeric --processes state established '( sport = :2379 )'", Clusters.WithMetrics("etcd_debugging_mvcc_slow_watcher_total 7").OnlyFinding().Cure);
 
-    [Fact]
+    [Fact, OnlyOn(OsKind.Unix, "single quotes")]
     public void Cure_MemberWithAnOddUrl_IsQuotedForTheShell() =>
         Assert.Equal("etcdctl '--endpoints=http://x;reboot' --command-timeout=10m defrag", Clusters.With(static member => member with { Endpoint = "http://x;reboot", DatabaseBytes = 500 << 20 }).OnlyFinding().Cure);
 

@@ -153,8 +153,8 @@ public sealed class SecurityTests
         SecurityReport report =
             With(static r => (r.Files[3].Mode, r.Files[3].Owner, r.Files[3].Path) = (Octal("640"), "root", "/etc/a b/key"));
         Observation seen = Item(report, "key-mode").Observations[0];
-        Assert.Equal(
-            ("chown etcd '/etc/a b/key' && chmod 600 '/etc/a b/key'", "10.0.0.2"), (seen.Fix!.Command, Assert.Single(seen.Machines)));
+        string key = OperatingSystem.IsWindows() ? "\"/etc/a b/key\"" : "'/etc/a b/key'";
+        Assert.Equal(($"chown etcd {key} && chmod 600 {key}", "10.0.0.2"), (seen.Fix!.Command, Assert.Single(seen.Machines)));
     }
 
     [Fact]

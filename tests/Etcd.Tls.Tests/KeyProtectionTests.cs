@@ -75,7 +75,7 @@ public sealed class KeyProtectionTests : IDisposable
 
         string message = Assert.Throws<CryptographicException>(() => decryptor.Decrypt(NewEncryptedKey(), "a key.pem")).Message;
 
-        Assert.Contains(text, message, StringComparison.Ordinal);
+        Assert.Contains(OperatingSystem.IsWindows() ? text.Replace('\'', '"') : text, message, StringComparison.Ordinal);
         Assert.DoesNotContain(Password.Trim(), message, StringComparison.Ordinal);
     }
 

@@ -121,7 +121,7 @@ public sealed class PkiCheckTests : IDisposable
         (string certificate, _) = _ca.Issue("server", ["10.0.0.1"], ["client auth"]);
         Write("a b/ssl/server.pem", certificate);
         IReadOnlyList<Finding> findings = await new PkiCheck(_clock).RunAsync(new CheckRequest { Files = [P("a b")] }, TestContext.Current.CancellationToken);
-        AssertError(findings, "server.pem", "lacks the usage \"server auth\"", $"'{P("a b/ssl/server.pem")}'");
+        AssertError(findings, "server.pem", "lacks the usage \"server auth\"", Foundation.PosixShell.Quote(P("a b/ssl/server.pem")));
         string cure = findings.Single(static finding => finding.Level == FindingLevel.Error).Cure;
         foreach ((string flag, string file) in new[] { ("-ca=", "ca/ca.pem"), ("-ca-key=", "ca/ca-key.pem"), ("-config=", "ca/config.json") })
         {

@@ -93,7 +93,7 @@ public sealed class WhoPassesTests : IDisposable
         Assert.Contains("ETCD_DATA_DIR=/var/lib/etcd/default\n", unit, StringComparison.Ordinal);
         Assert.Contains("ETCD_DATA_DIR=\"/var/lib/etcd/default\"", Text("a/etcd.conf"), StringComparison.Ordinal);
         Assert.False(File.Exists(P("a/etcd.service")));
-        Assert.EndsWith("-m 700 -o etcd -g etcd /var/lib/etcd/default'", ClusterSetup.NextCommands(Plan(Two))[0], StringComparison.Ordinal);
+        Assert.Matches("-m 700 -o etcd -g etcd /var/lib/etcd/default['\"]$", ClusterSetup.NextCommands(Plan(Two))[0]);
     }
 
     [Fact]

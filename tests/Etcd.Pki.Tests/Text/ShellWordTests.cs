@@ -4,7 +4,7 @@ namespace Etcd.Pki.Tests.Text;
 
 public sealed class ShellWordTests
 {
-    [Theory]
+    [Theory, OnlyOn(OsKind.Unix, "single quotes")]
     [InlineData("/etc/etcd/ssl/ca.pem", "/etc/etcd/ssl/ca.pem")]
     [InlineData("127.0.0.1,::1,a.example", "127.0.0.1,::1,a.example")]
     [InlineData("a b", "'a b'")]

@@ -1,0 +1,26 @@
+using Etcd.TestKit;
+
+namespace Etcd.Foundation.Tests;
+
+public sealed class PosixShellTests
+{
+    public static TheoryData<string, string> WindowsWords => new()
+    {
+        { "plain", "plain" },
+        { "", "\"\"" },
+        { "it's", "\"it's\"" },
+        { @"C:\my data\db", "\"C:\\my data\\db\"" },
+        { @"C:\data\", "\"C:\\data\\\\\"" },
+        { "$(rm x)", "'$(rm x)'" },
+        { "a\"b", "'a\"b'" },
+    };
+
+    [Theory, MemberData(nameof(WindowsWords))]
+    public void Quote_ForWindows_PrefersDoubleQuotes(string word, string quoted) =>
+        Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: true));
+
+    /// <summary>Some commands and scripts that Windows prints are for Linux machines.</summary>
+    [Theory, MemberData(nameof(WindowsWords)), SystemTest]
+    public void Quote_ForWindows_MeansTheSameToAPosixShell(string word, string quoted) =>
+        Assert.Equal(word, RealTool.Run("/bin/sh", ["-c", $"printf %s {quoted}"]).Succeeded().Output);
+}

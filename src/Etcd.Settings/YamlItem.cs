@@ -1,3 +1,4 @@
+using Etcd.Foundation.Platform;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -58,10 +59,16 @@ public sealed class YamlReader
     private (AnchorName Anchor, YamlItem Item) ReadText()
     {
         Scalar scalar = _parser.Consume<Scalar>();
+        if (!Os.IsUnix && scalar.Style == ScalarStyle.DoubleQuoted && IsChangedPath(scalar.Value))
+            throw new YamlException(scalar.Start, scalar.End, "an escape has put a control character into this path");
         // !!str and ! make a text of any word, and !!int and its like a plain word of a text in quotes.
         bool isPlain = scalar.Tag.IsEmpty ? scalar.Style == ScalarStyle.Plain : scalar.Tag.Value is not ("tag:yaml.org,2002:str" or "!");
         return (scalar.Anchor, new YamlText(scalar.Value, isPlain, scalar.Start.Line));
     }
+
+    /// <summary>Recognizes <c>"C:\temp\new"</c>, which has a tab and a line break. Windows allows neither in a path.</summary>
+    private static bool IsChangedPath(string value) =>
+        (value is [_, ':', ..] || value.StartsWith("file:", StringComparison.Ordinal)) && value.Any(char.IsControl);
 
     private YamlItem ReadList()
     {

@@ -63,6 +63,52 @@ public sealed class WindowsTests(Wine wine) : SystemTests(wine), IClassFixture<W
         Assert.True(File.Exists(restored.Database));
     }
 
+    /// <summary>YAML reads these backslashes as a tab and a line break.</summary>
+    [Fact]
+    public void ConfigFile_PathThatDoubleQuotesChange_AsksForSingleQuotes()
+    {
+        string file = Path.Combine(Machine.NewFolder(), "etcd.yaml");
+        File.WriteAllText(file, "name: a\r\ndata-dir: \"C:\\temp\\new\"\r\n");
+
+        ToolResult result = Machine.Run(OurProgram.Jit("etcd"), $"--config-file={Machine.PathFor(file)}");
+
+        Assert.Matches("line 2: .* in single quotes", result.Error);
+    }
+
+    [Fact]
+    public void PrintedPath_WithASpace_HasTheQuotesOfCmd()
+    {
+        string folder = Machine.PathFor(Machine.NewFolder());
+
+        ToolResult result = Machine.Run(OurProgram.Jit("etcdutl"), "restore", folder);
+
+        Assert.Contains($"write \"file://{folder}\"", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Defragmentation_WithoutRoomForACopy_WarnsThatTheFileKeepsItsSize()
+    {
+        RealTool.RequireRoot();
+        string disk = Machine.NewFolder();
+        RealTool.Run("mount", ["-t", "tmpfs", "-o", "size=100m", "small", disk]).Succeeded();
+        try
+        {
+            using var member = new DesktopMember(Machine) { Data = Path.Combine(disk, "data") };
+            member.Start();
+            await WriteAsync(member, "kept");
+
+            Machine.Run(OurProgram.Jit("etcdctl"), $"--endpoints={member.Url}", "--dial-timeout=3m", "--command-timeout=3m", "defrag")
+                .Succeeded();
+
+            await Wait.ForTextAsync(() => member.Log, "the database file keeps its size");
+            await RequireAsync(member, "kept");
+        }
+        finally
+        {
+            RealTool.Run("umount", ["--lazy", disk]).Succeeded();
+        }
+    }
+
     [Fact]
     public void AutomaticDefragmentation_IsRejectedByName() => Assert.Contains(
         "--auto-defrag does not work on Windows", Machine.Run(OurProgram.Jit("etcd"), "--auto-defrag").Error, StringComparison.Ordinal);

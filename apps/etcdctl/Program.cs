@@ -42,6 +42,7 @@ internal static class Program
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)
         {
+            terminal.Error.Write($"Error: {Interruption.Message}\n");
             return ExitCode.Error;
         }
         finally

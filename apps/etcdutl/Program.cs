@@ -4,6 +4,7 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Protocol.Wire;
 using Etcdutl.Commands;
@@ -50,11 +51,11 @@ internal static class Program
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or BoltException or WireFormatException)
         {
-            return Complain(terminal, problem.Message, "");
+            return Complain(terminal, problem.Message, DiskErrors.SimpleFixFor(problem) ?? "");
         }
         catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
         {
-            return ExitCode.Error;
+            return Complain(terminal, Interruption.Message, "");
         }
         finally
         {

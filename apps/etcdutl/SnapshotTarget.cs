@@ -126,7 +126,8 @@ internal sealed class SnapshotTarget : IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw new ExitException(ExitCode.Interrupted, $"could not rename {_part.Path} to {Path} ({problem.Message})");
+            string fix = DiskErrors.SimpleFixFor(problem) is { } first ? $"; the snapshot is complete: {first}, and rename it" : "";
+            throw new ExitException(ExitCode.Interrupted, $"could not rename {_part.Path} to {Path} ({problem.Message}){fix}");
         }
         try
         {

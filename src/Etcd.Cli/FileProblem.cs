@@ -4,7 +4,13 @@ namespace Etcd.Cli;
 public static class FileProblem
 {
     /// <param name="operation">What was tried, e.g. <c>open</c>.</param>
-    public static string Describe(string operation, string file, Exception problem) => $"{operation} {file}: " + problem switch
+    public static string Describe(string operation, string file, Exception problem)
+    {
+        string start = $"{operation} {file}: ", cause = CauseOf(file, problem);
+        return cause.StartsWith(start, StringComparison.Ordinal) ? cause : start + cause;
+    }
+
+    private static string CauseOf(string file, Exception problem) => problem switch
     {
         FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
         UnauthorizedAccessException when Directory.Exists(file) => "is a directory",

@@ -6,6 +6,9 @@ namespace Etcd.Cli;
 /// <summary>Ctrl-C or a polite kill: ends a command that has something to clean up, and kills the program otherwise.</summary>
 public sealed class Interruption : IDisposable
 {
+    /// <summary>The error of a command that was interrupted before its work was done. It begins with Go's text.</summary>
+    public const string Message = "context canceled: the command was interrupted";
+
     private readonly CancellationTokenSource _source = new();
     private readonly List<PosixSignalRegistration> _registrations = [];
     private bool _isHandled;

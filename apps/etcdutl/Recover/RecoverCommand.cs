@@ -279,9 +279,7 @@ internal static class RecoverCommand
         }
         catch (IOException problem)
         {
-            throw new OfflineException(
-                $"cannot recover: {problem.Message}",
-                "the old data is untouched. Its disk needs room for a copy of the database, and 64 MB for the log", problem);
+            throw UntouchedData.Explain("recover", problem, "a copy of the database");
         }
     }
 }

@@ -3,7 +3,6 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
 using Etcd.Pki.Text;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
@@ -40,9 +39,7 @@ internal static class RestoreCommand
         }
         catch (IOException problem)
         {
-            throw new OfflineException(
-                $"cannot restore: {problem.Message}",
-                "the old data is untouched. Its disk needs room for the new database beside it, and 64 MB for the log", problem);
+            throw UntouchedData.Explain("restore", problem, "the new database beside it");
         }
     }
 

@@ -163,11 +163,13 @@ public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisp
     {
         using var interruption = new Interruption();
         using var output = new InterruptingStream(interruption);
-        var terminal = new Terminal(Stream.Null, new ByteWriter(output), new ByteWriter(Stream.Null), new Dictionary<string, string>());
+        using var errors = new MemoryStream();
+        var terminal = new Terminal(Stream.Null, new ByteWriter(output), new ByteWriter(errors), new Dictionary<string, string>());
         string[] arguments = ["archive", "export", archive.Url, "-", "--scratch-dir", _folder.Path];
 
         Assert.Equal(1, await Program.RunAsync(arguments, terminal, interruption));
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+        Assert.Matches("Error: context canceled: the command was interrupted\n$", Encoding.UTF8.GetString(errors.ToArray()));
     }
 
     [GeneratedRegex(@"recoverable  (?<from>.*) \(revision 1\) to (?<to>.*) \(")]

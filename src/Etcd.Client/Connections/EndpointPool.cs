@@ -7,8 +7,12 @@ internal sealed class EndpointPool : IDisposable
 {
     private readonly EtcdClientOptions _options;
     private readonly TimeProvider _time;
+
+    /// <summary>Also those that were replaced, because calls and watches may still use them.</summary>
+    private readonly List<Endpoint> _known;
     private Endpoint[] _endpoints;
     private uint _turn;
+    private bool _isDisposed;
 
     public EndpointPool(EtcdClientOptions options, TimeProvider time)
     {
@@ -17,6 +21,7 @@ internal sealed class EndpointPool : IDisposable
         _options = options;
         _time = time;
         _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, time))];
+        _known = [.. _endpoints];
     }
 
     public ClusterIdCheck Cluster { get; } = new();
@@ -105,21 +110,24 @@ internal sealed class EndpointPool : IDisposable
 
     public bool AreAllAvoided => Array.TrueForAll(Volatile.Read(ref _endpoints), static endpoint => endpoint.IsAvoided);
 
-    /// <summary>Replaces the members; running calls to members that stay are not disturbed.</summary>
+    /// <summary>Replaces the members for later calls. Running calls finish where they are, as with Go's client.</summary>
     public void Replace(IReadOnlyList<string> texts)
     {
-        Endpoint[] old = _endpoints;
         EtcdClientOptions options = _options with { Endpoints = texts };
-        Endpoint[] replaced =
-            [.. texts.Distinct().Select(text => Array.Find(old, endpoint => endpoint.Text == text) ?? new Endpoint(text, options, _time))];
-        Volatile.Write(ref _endpoints, replaced);
-        foreach (Endpoint gone in old.Except(replaced))
-            gone.Dispose();
+        lock (_known)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, typeof(EtcdClient));
+            foreach (string text in texts.Except([.. _known.Select(static endpoint => endpoint.Text)], StringComparer.Ordinal))
+                _known.Add(new Endpoint(text, options, _time));
+            Volatile.Write(ref _endpoints, [.. texts.Distinct().Select(text => _known.First(endpoint => endpoint.Text == text))]);
+        }
     }
 
     public void Dispose()
     {
-        foreach (Endpoint endpoint in _endpoints)
+        lock (_known)
+            _isDisposed = true;
+        foreach (Endpoint endpoint in _known)
             endpoint.Dispose();
     }
 }

@@ -58,6 +58,22 @@ public class ConnectionTests(RealEtcdFixture fixture)
         await client.Kv.PutAsync("connection/synced", "x", Cancelled);
     }
 
+    [Fact, SystemTest]
+    public async Task SyncEndpoints_LetsARunningCallFinishAtItsEndpoint()
+    {
+        const string Key = "connection/watched";
+        RealEtcd server = await fixture.ServerAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        long revision = (await client.Kv.PutAsync(Key, "before", Cancelled)).Header.Revision;
+        await using Watcher watcher = client.Watch.Open(Key, new WatchOptions { StartRevision = revision, ReportsResumption = true });
+        await watcher.NextAsync(Cancelled);
+
+        await Task.WhenAll(client.SyncEndpointsAsync(Cancelled), client.SyncEndpointsAsync(Cancelled));
+        await client.Kv.PutAsync(Key, "after", Cancelled);
+
+        Assert.Equal("after", Assert.Single((await watcher.NextAsync(Cancelled)).Events).Kv.ValueAsString());
+    }
+
     [Fact]
     public async Task Call_PeerSpeaksNoHttp2_FailsAtOnce()
     {

@@ -44,7 +44,7 @@ public sealed class Election(EtcdClient client, string name)
             Header = await session.WhileAliveAsync(
                 ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken).ConfigureAwait(false)
                 ?? throw new SessionExpiredException();
-            session.Keys.Add(Key, Header.Revision);
+            place.Hold(session, _prefix, Header.Revision);
         }
         catch
         {

@@ -37,7 +37,7 @@ public sealed class EtcdMutex(Session session, string name)
             Header = await session.WhileAliveAsync(
                 ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken).ConfigureAwait(false)
                 ?? throw new SessionExpiredException();
-            session.Keys.Add(Key, Header.Revision);
+            place.Hold(session, _prefix, Header.Revision);
         }
         catch
         {
@@ -80,7 +80,7 @@ public sealed class EtcdMutex(Session session, string name)
         _revision = place.Revision;
         Header = place.Header;
         if (place.IsFirst)
-            session.Keys.Add(Key, Header.Revision);
+            place.Hold(session, _prefix, Header.Revision);
         return place;
     }
 

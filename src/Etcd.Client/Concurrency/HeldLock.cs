@@ -2,23 +2,26 @@ using Etcd.Protocol.Rpc;
 
 namespace Etcd.Client;
 
-/// <summary>A lock that is held. It is lost when its session ends or its key is deleted; not by a release.</summary>
+/// <summary>A lock that is held. It is lost when its session ends, its key is deleted, or a restore brings an older key back; not by a
+/// release.</summary>
 internal sealed class HeldLock : IEtcdLock
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
     private readonly Session _session;
     private readonly QueueKey _place;
+    private readonly Func<CancellationToken, Task<long?>> _confirmAsync;
     private readonly CancellationTokenSource _lost = new(), _released = new();
     private int _isDisposed;
 
-    /// <param name="revision">A revision at which the key existed.</param>
-    public HeldLock(Session session, QueueKey place, long revision)
+    /// <param name="place">With the header of the response that showed it to be the first.</param>
+    /// <param name="confirmAsync">Reads a revision at which the key is the first of its queue; null if it is not.</param>
+    public HeldLock(Session session, QueueKey place, Func<CancellationToken, Task<long?>> confirmAsync)
     {
-        (_session, _place) = (session, place);
+        (_session, _place, _confirmAsync) = (session, place, confirmAsync);
         Lost = _lost.Token;
         session.Lost.Register(Lose);
-        _ = Task.Run(() => WatchAsync(revision), CancellationToken.None);
+        _ = Task.Run(() => WatchAsync(place.Header.Revision), CancellationToken.None);
     }
 
     public long FencingToken => _place.Revision;
@@ -57,35 +60,35 @@ internal sealed class HeldLock : IEtcdLock
         Lose();
     }
 
-    /// <returns>False if the watch has failed, as after a compaction.</returns>
+    /// <returns>False if the watch has lost its connection, or has failed, as after a compaction.</returns>
     private async Task<bool> WaitForDeleteAsync(long revision, CancellationToken cancellationToken)
     {
         try
         {
-            await _session.Client.Watch.WaitForDeleteAsync(_place.Key, revision, cancellationToken).ConfigureAwait(false);
-            return true;
+            return await _session.Client.Watch.WaitForDeleteAsync(_place.Key, revision, cancellationToken).ConfigureAwait(false) is null;
         }
-        catch (EtcdClientException)
+        catch (EtcdClientException problem)
         {
+            // Any other failure may repeat at once.
+            if (!WatchOrigin.HasGoneBack(problem))
+                await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
             return false;
         }
     }
 
-    /// <returns>A revision at which the key exists; null if it does not.</returns>
+    /// <returns>A revision at which the key is the first; null if it is not.</returns>
     private async Task<long?> FindRevisionAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
             try
             {
-                RangeResponse found =
-                    await _session.Client.Kv.RangeAsync(KeyRange.One(_place.Key), cancellationToken).ConfigureAwait(false);
-                return found.Kvs is [var pair] && pair.CreateRevision == _place.Revision ? found.Header.Revision : null;
+                return await _confirmAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (EtcdClientException)
             {
                 // Tried again for as long as the session lasts.
+                await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
             }
         }
     }

@@ -11,8 +11,9 @@ public interface IEtcdOwnership
     /// smaller one.</summary>
     long FencingToken { get; }
 
-    /// <summary>Cancelled when its key is deleted or its lease is revoked, and when no server has renewed the lease for four fifths of its
-    /// time to live, which is before the servers let it expire. A release does not cancel it.</summary>
+    /// <summary>Cancelled when its key is deleted, its lease is revoked or a restore brings an earlier owner back, and when no server has
+    /// renewed the lease for four fifths of its time to live, which is before the servers let it expire. A release does not cancel it.
+    /// </summary>
     CancellationToken Lost { get; }
 
     /// <summary>Condition for transactions: it has been neither lost nor released.</summary>

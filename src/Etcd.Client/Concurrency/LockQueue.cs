@@ -88,7 +88,7 @@ internal sealed class LockQueue
         {
             held = await session.WhileAliveAsync(
                 ended => EnterAndWaitAsync(session, patience, ended), cancellationToken).ConfigureAwait(false) is { } first
-                ? new HeldLock(session, first, first.Header.Revision)
+                ? new HeldLock(session, first, end => ConfirmAsync(first, end))
                 : throw new SessionExpiredException();
             return held;
         }
@@ -131,6 +131,19 @@ internal sealed class LockQueue
     }
 
     private bool MayPass(EtcdClientException problem) => Session.MayPass(problem, _client) || problem.Code == StatusCode.ResourceExhausted;
+
+    /// <returns>A revision at which the key is the first of the queue; null if it is not.</returns>
+    private async Task<long?> ConfirmAsync(QueueKey place, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await FindOlderAsync(place, cancellationToken).ConfigureAwait(false) is (null, var header) ? header.Revision : null;
+        }
+        catch (SessionExpiredException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The key just before this one in the queue.</summary>
     private async Task<(KeyValue? Older, ResponseHeader Header)> FindOlderAsync(QueueKey place, CancellationToken cancellationToken)

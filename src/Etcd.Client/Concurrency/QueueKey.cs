@@ -80,21 +80,9 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
 
     private async Task<ResponseHeader> WaitForOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)
     {
-        KeyRange contenders = KeyRange.Prefix(prefix);
         while (true)
         {
-            TxnResponse response = await client.Kv.Txn()
-                .If(IsThere())
-                .Then(Operation.Range(new RangeRequest
-                {
-                    Key = contenders.Key,
-                    RangeEnd = contenders.End,
-                    Limit = 1,
-                    SortOrder = RangeRequest.Types.SortOrder.Descend,
-                    SortTarget = RangeRequest.Types.SortTarget.Create,
-                    MaxCreateRevision = Revision - 1,
-                }))
-                .CommitAsync(cancellationToken).ConfigureAwait(false);
+            TxnResponse response = await FindOlderAsync(client, prefix, cancellationToken).ConfigureAwait(false);
             if (!response.Succeeded)
                 throw new SessionExpiredException();
             RangeResponse older = response.Responses[0].ResponseRange;
@@ -103,6 +91,29 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             // Starts at the revision of the read, so that a delete in between is not missed.
             await client.Watch.WaitForDeleteAsync(older.Kvs[0].Key, response.Header.Revision, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Has the session watch this key, which has become the first of its queue. If a restore takes that place, the session
+    /// ends.</summary>
+    /// <param name="revision">A revision at which it was the first.</param>
+    public void Hold(Session session, string prefix, long revision) => session.Keys.Add(Key, revision, async cancellationToken =>
+        await FindOlderAsync(session.Client, prefix, cancellationToken).ConfigureAwait(false)
+            is { Succeeded: true, Responses: [{ ResponseRange.Kvs: [] }] });
+
+    /// <summary>Reads the key just before this one, if this one still exists.</summary>
+    private Task<TxnResponse> FindOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)
+    {
+        KeyRange contenders = KeyRange.Prefix(prefix);
+        var older = new RangeRequest
+        {
+            Key = contenders.Key,
+            RangeEnd = contenders.End,
+            Limit = 1,
+            SortOrder = RangeRequest.Types.SortOrder.Descend,
+            SortTarget = RangeRequest.Types.SortTarget.Create,
+            MaxCreateRevision = Revision - 1,
+        };
+        return client.Kv.Txn().If(IsThere()).Then(Operation.Range(older)).CommitAsync(cancellationToken);
     }
 
     /// <summary>Leaves the queue. If the server does not answer, the caller waits only briefly, and the rest happens in the background.</summary>

@@ -38,7 +38,7 @@ public sealed class Session : IAsyncDisposable
     public long LeaseId { get; }
 
     /// <summary>Cancelled when the lease has ended, when no server has renewed it for its whole time to live, when a restore has
-    /// removed a key of the session, and when the session is closed.</summary>
+    /// removed a key of the session or put another before it in a lock's queue, and when the session is closed.</summary>
     public CancellationToken Lost { get; }
 
     /// <summary>As <see cref="Lost"/>, but not when the session's owner stops keeping a live lease alive.</summary>
@@ -205,7 +205,7 @@ public sealed class Session : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_hasGivenUp)
         {
-            // A key of the session has vanished.
+            // A restore has taken a key or a lock of the session.
         }
         catch (OperationCanceledException)
         {

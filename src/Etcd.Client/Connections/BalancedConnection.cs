@@ -20,6 +20,7 @@ internal sealed class BalancedConnection : IConnection
     private readonly TokenSource _tokens;
     private readonly Dictionary<string, BalancedConnection> _pinned = [];
     private Metadata _usualHeaders = NewHeaders(fromCaller: null, token: null);
+    private long _failedOpenings;
     private bool _isDisposed;
 
     public BalancedConnection(EtcdClientOptions options, TimeProvider time)
@@ -44,6 +45,8 @@ internal sealed class BalancedConnection : IConnection
     public string? Token => _tokens.Current;
 
     public (ulong ClusterId, long HighestRevision) Seen => _pool.Cluster.Seen;
+
+    public long FailedOpenings => Volatile.Read(ref _failedOpenings);
 
     public ICallInvoker For(string endpoint)
     {
@@ -158,6 +161,7 @@ internal sealed class BalancedConnection : IConnection
             }
             catch (NoConnectionException problem)
             {
+                Interlocked.Increment(ref _failedOpenings);
                 endpoint?.ReportUnreachable(problem);
                 if (GivesUp(attempts))
                     throw attempts.NoConnection(problem, _pool.Problem());

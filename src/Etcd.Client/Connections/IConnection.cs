@@ -21,6 +21,9 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// Both are 0 if they are unknown.</summary>
     (ulong ClusterId, long HighestRevision) Seen { get; }
 
+    /// <summary>How often a stream has found no connection.</summary>
+    long FailedOpenings { get; }
+
     /// <summary>Calls that go to one member, whether or not it is among <see cref="Endpoints"/>.</summary>
     ICallInvoker For(string endpoint);
 

@@ -16,6 +16,8 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public (ulong ClusterId, long HighestRevision) Seen => default;
 
+    public long FailedOpenings => 0;
+
     public ICallInvoker For(string endpoint) => server;
 
     public void ReplaceEndpoints(IReadOnlyList<string> endpoints)

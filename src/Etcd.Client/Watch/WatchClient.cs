@@ -52,13 +52,21 @@ public sealed class WatchClient
             return _shared?.TryJoin(token) ?? (_shared = new SharedWatchStream(_connection, token)).TryJoin(token)!;
     }
 
-    internal async Task WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken cancellationToken)
+    /// <summary>Waits until a key is deleted, or the connection was lost. After the latter the caller has to read the key again, because a
+    /// restore changes keys without events.</summary>
+    /// <returns>Null if it is deleted; else the last revision that is known to have no deletion.</returns>
+    internal async Task<long?> WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken cancellationToken)
     {
-        var options = new WatchOptions { StartRevision = startRevision, NoPut = true };
-        await foreach (WatchResponse response in WatchAsync(KeyRange.One(key), options, cancellationToken).ConfigureAwait(false))
+        var options = new WatchOptions { StartRevision = startRevision, NoPut = true, ReportsResumption = true };
+        Watcher watcher = OpenShared(KeyRange.One(key), options);
+        await using var closing = watcher.ConfigureAwait(false);
+        while (true)
         {
+            WatchResponse response = await watcher.NextAsync(cancellationToken).ConfigureAwait(false);
+            if (response.Created)
+                return watcher.NextRevision - 1;
             if (response.Events.Count > 0)
-                return;
+                return null;
         }
     }
 

@@ -23,6 +23,6 @@ public sealed record WatchOptions
     /// <summary>Let the server cut large responses; the client joins the parts, so that callers see no difference.</summary>
     public bool Fragment { get; init; }
 
-    /// <summary>Also report the response with which a member accepts the watch again after a lost connection.</summary>
+    /// <summary>Also report the response with which a member accepts the watch after a lost or failed connection.</summary>
     internal bool ReportsResumption { get; init; }
 }

@@ -21,6 +21,7 @@ public sealed class Watcher : IAsyncDisposable
     private readonly WatchOptions _options;
     private readonly WatchOrigin _origin;
     private readonly bool _asksForProgress;
+    private readonly long _failedOpeningsBefore;
     private readonly List<Event> _fragments = [];
     private IStreamCall<WatchRequest, WatchResponse>? _stream;
     // Null: the watch has a stream of its own.
@@ -41,6 +42,7 @@ public sealed class Watcher : IAsyncDisposable
         _origin = new WatchOrigin(connection, range.Key);
         _origin.BeginAfter(options.StartRevision - 1);
         _sharing = sharing;
+        _failedOpeningsBefore = connection.FailedOpenings;
         // Progress keeps a quiet watch's revision ahead of compactions. The owner of a stream asks for it explicitly.
         _asksForProgress = options.ProgressNotify || sharing is not null;
         NextRevision = options.StartRevision;
@@ -66,7 +68,7 @@ public sealed class Watcher : IAsyncDisposable
                 response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
                 if (response is { Created: true, Canceled: false })
                 {
-                    (_isResumed, _hasBegun) = (_hasBegun, true);
+                    (_isResumed, _hasBegun) = (_hasBegun || _connection.FailedOpenings != _failedOpeningsBefore, true);
                     await _origin.CheckAsync(response.Header, cancellationToken).ConfigureAwait(false);
                 }
             }

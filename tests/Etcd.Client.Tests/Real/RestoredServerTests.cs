@@ -1,3 +1,4 @@
+using Etcd.Client.Connections;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
@@ -59,21 +60,99 @@ public sealed class RestoredServerTests : IDisposable
     {
         await using RealEtcd server = await RealEtcd.StartAsync();
         using var client = new EtcdClient(server.Endpoint);
-        await using Session early = await Session.StartAsync(client, ttlSeconds: 3600, Cancelled);
-        await using Session late = await Session.StartAsync(client, ttlSeconds: 3600, Cancelled);
+        await using Session early = await StartSessionAsync(client);
+        await using Session late = await StartSessionAsync(client);
         await new EtcdMutex(early, "kept").LockAsync(Cancelled);
         await BackUpAsync(server);
         await new EtcdMutex(late, "gone").LockAsync(Cancelled);
-        await WipedServerTests.WaitForWatchersAsync(server, 2);
-        // It shares its stream with those two, so they have their responses once it has an event.
-        await client.WatchFromAsync(KeyRange.Prefix("gone"), 1, Cancelled).FirstAsync(Cancelled);
+        await WaitUntilWatchesHaveBegunAsync(server, client, 2);
 
-        await server.StopAsync();
         await RestoreAsync(server);
 
         await Wait.UntilAsync(() => late.Lost.IsCancellationRequested);
         await WipedServerTests.WaitForWatchersAsync(server, 1);
         Assert.False(early.Lost.IsCancellationRequested);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Holders_BehindAKeyThatTheRestoreBringsBack_AreLost(bool isOvertaken)
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        await using Session first = await StartSessionAsync(client), second = await StartSessionAsync(client),
+            third = await StartSessionAsync(client);
+        EtcdMutex[] earlier = [new(first, "lock"), new(first, "mutex"), new(first, "election")];
+        await Task.WhenAll(earlier.Select(static mutex => mutex.LockAsync(Cancelled)));
+        Task<IEtcdLock> locking = client.LockAsync("lock", new LockOptions { TimeToLive = TimeSpan.FromHours(1) }, Cancelled);
+        Task[] waiting =
+            [new EtcdMutex(second, "mutex").LockAsync(Cancelled), new Election(client, "election").CampaignAsync(third, "me", Cancelled)];
+        await WipedServerTests.WaitForWatchersAsync(server, 6);
+        await BackUpAsync(server);
+        await Task.WhenAll(earlier.Select(static mutex => mutex.UnlockAsync(Cancelled)));
+        await Task.WhenAll(waiting);
+        await using IEtcdLock held = await locking;
+
+        await RestoreAsync(server, isOvertaken);
+
+        await Wait.UntilAsync(() => new[] { held.Lost, second.Lost, third.Lost }.All(static lost => lost.IsCancellationRequested));
+    }
+
+    [Fact]
+    public async Task Session_AfterARestoreThatHasOvertakenItsRevision_IsLostOnlyIfItsKeyIsGone()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        await using Session early = await StartSessionAsync(client), late = await StartSessionAsync(client),
+            replacing = await StartSessionAsync(client);
+        await early.PutAsync("kept", "", Cancelled);
+        await client.Kv.PutAsync("replaced", "", Cancelled);
+        await BackUpAsync(server);
+        await late.PutAsync("gone", "", Cancelled);
+        await replacing.PutAsync("replaced", "", Cancelled);
+        await WaitUntilWatchesHaveBegunAsync(server, client, 3);
+
+        await RestoreAsync(server, isOvertaken: true);
+
+        await Wait.UntilAsync(() => late.Lost.IsCancellationRequested && replacing.Lost.IsCancellationRequested);
+        await WipedServerTests.WaitForWatchersAsync(server, 1);
+        Assert.False(early.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task WaitForADelete_ThatBeginsWithoutAConnection_AsksForANewRead()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        long revision = (await client.Kv.PutAsync("key", "", Cancelled)).Header.Revision;
+        await server.StopAsync();
+
+        Task<long?> waiting = client.Watch.WaitForDeleteAsync(ByteString.CopyFromUtf8("key"), revision + 1, Cancelled);
+        await Wait.UntilAsync(() => ((IConnection)client.Invoker).FailedOpenings > 0);
+        await server.StartAgainAsync();
+
+        Assert.Equal(revision, await waiting.WaitAsync(Wait.Limit, Cancelled));
+    }
+
+    [Fact]
+    public async Task Session_WhoseKeyIsDeletedWhileItHasNoConnection_GoesOn()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        var calls = new FaultyCalls();
+        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [server.Endpoint], Interceptors = [calls] });
+        await using Session session = await StartSessionAsync(client);
+        await session.PutAsync("key", "", Cancelled);
+        await WaitUntilWatchesHaveBegunAsync(server, client, 1);
+        await server.StopAsync();
+
+        await WriteUnseenAsync(server, static other => other.Kv.DeleteAsync("key", Cancelled));
+        await server.StartAgainAsync();
+
+        await Wait.UntilAsync(() => calls.Requests.Any(static request => request is RangeRequest { Revision: > 0 }));
+        await session.PutAsync("next", "", Cancelled);
+        await WipedServerTests.WaitForWatchersAsync(server, 1);
+        Assert.False(session.Lost.IsCancellationRequested);
     }
 
     [Fact]
@@ -84,7 +163,6 @@ public sealed class RestoredServerTests : IDisposable
         await BackUpAsync(server);
         await client.Kv.PutAsync("key", "lost", Cancelled);
         RangeResponse stale = await client.Kv.RangeAsync("key", Cancelled);
-        await server.StopAsync();
         await RestoreAsync(server);
         RangeResponse fresh = await client.Kv.RangeAsync("key", Cancelled);
         Task<KeyChange> FirstChangeAsync(long revision) =>
@@ -108,10 +186,32 @@ public sealed class RestoredServerTests : IDisposable
         await server.StartAgainAsync();
     }
 
-    private Task RestoreAsync(RealEtcd stopped)
+    /// <param name="isOvertaken">The revision passes the old one before a client can connect.</param>
+    private async Task RestoreAsync(RealEtcd server, bool isOvertaken = false)
     {
-        Directory.Delete(stopped.DataDirectory, recursive: true);
-        Directory.Move(_backup.Combine("data"), stopped.DataDirectory);
-        return stopped.StartAgainAsync();
+        await server.StopAsync();
+        Directory.Delete(server.DataDirectory, recursive: true);
+        Directory.Move(_backup.Combine("data"), server.DataDirectory);
+        if (isOvertaken)
+            await WriteUnseenAsync(server, static other => Task.WhenAll(Enumerable.Range(0, 20).Select(_ => other.Kv.PutAsync("x", ""))));
+        await server.StartAgainAsync();
+    }
+
+    /// <summary>Changes a stopped server's data through a server at another address.</summary>
+    private static async Task WriteUnseenAsync(RealEtcd stopped, Func<EtcdClient, Task> write)
+    {
+        await using RealEtcd elsewhere = await RealEtcd.StartAsync($"--data-dir={stopped.DataDirectory}");
+        using var client = new EtcdClient(elsewhere.Endpoint);
+        await write(client);
+        await elsewhere.StopAsync();
+    }
+
+    private static Task<Session> StartSessionAsync(EtcdClient client) => Session.StartAsync(client, ttlSeconds: 3600, Cancelled);
+
+    private static async Task WaitUntilWatchesHaveBegunAsync(RealEtcd server, EtcdClient client, int count)
+    {
+        await WipedServerTests.WaitForWatchersAsync(server, count);
+        // It shares its stream with those, so they have their responses once it has an event.
+        await client.WatchFromAsync(KeyRange.Prefix(""), 1, Cancelled).FirstAsync(Cancelled);
     }
 }

@@ -48,12 +48,13 @@ public sealed class EtcdServer : IRunningServer
 
     /// <summary>Starts the member and its listeners, and waits until it is part of a cluster that has a leader. Until then it answers only
     /// what is asked of itself: metrics, health, status, the list of members.</summary>
+    /// <remarks>The member runs in the thread pool, so a UI thread may wait for its start and its disposal.</remarks>
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
     public static Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken) =>
-        StartAsAsync(deployment: null, options, log, cancellationToken);
+        Task.Run(() => StartAsAsync(deployment: null, options, log, cancellationToken), cancellationToken);
 
     /// <param name="deployment">Null to choose it by the settings.</param>
-    /// <inheritdoc cref="StartAsync"/>
+    /// <inheritdoc cref="StartAsync" path="/summary|/exception"/>
     internal static async Task<EtcdServer> StartAsAsync(
         IDeployment? deployment, ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
@@ -63,14 +64,18 @@ public sealed class EtcdServer : IRunningServer
             server.Stopped = server.RunAsync(deployment);
             await await Task.WhenAny(server._ready.Task, server.Stopped);
         }
-        return server;
+        if (!server._stopping.IsCancellationRequested)
+            return server;
+        // It has become ready and been told to stop at the same time.
+        await server.DisposeAsync();
+        throw new OperationCanceledException(cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
-        await Stopped;
-        await LastRun.Lifetime.DisposeAsync(); // It has stopped. This throws what went wrong with that.
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await Stopped.ConfigureAwait(false);
+        await LastRun.Lifetime.DisposeAsync().ConfigureAwait(false); // It has stopped. This throws what went wrong with that.
         _log.For("hosting").Info("closed etcd server");
     }
 

@@ -25,7 +25,7 @@ public static class ServerStart
             own.Warn("--proxy is ignored: the data directory belongs to a member", ("data-dir", options.DataDir));
         try
         {
-            return await EtcdServer.StartAsync(options, log, cancellationToken);
+            return await EtcdServer.StartAsAsync(deployment: null, options, log, cancellationToken);
         }
         catch (ClusterFullException) when (options.Discovery.Fallback == "proxy")
         {

@@ -9,8 +9,11 @@ public sealed class ServiceTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task AddEtcdServer_InAProgramWithAHost_ServesWhileTheProgramRuns()
+    /// <param name="isStopped">A host whose later service fails to start is only disposed.</param>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task AddEtcdServer_InAProgramWithAHost_ServesWhileTheProgramRuns(bool isStopped)
     {
         using var folder = new TempDirectory();
         string client = $"http://127.0.0.1:{Ports.Next()}", peer = $"http://127.0.0.1:{Ports.Next()}";
@@ -24,7 +27,10 @@ public sealed class ServiceTests
         using var etcd = new EtcdClient(new EtcdClientOptions { Endpoints = [client], RequestTimeout = TimeSpan.FromSeconds(30) });
         await etcd.Kv.PutAsync("a", "b", Cancellation);
         Assert.Equal("b", await etcd.Kv.GetStringAsync("a", Cancellation));
-        await program.StopAsync(Cancellation);
+        if (isStopped)
+            await program.StopAsync(Cancellation);
+        else
+            program.Dispose();
 
         EtcdClientException stopped = await ShortDeadline.GrowUntilAsync(FailToGetAsync, failure => failure.Fault is not null);
         Assert.Equal("connection refused", stopped.Cause);

@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Etcd.Hosting.Services;
 
 /// <summary>A member that lives as long as the program around it.</summary>
-internal sealed class EtcdServerService(ParsedCommandLine settings, ILogger<EtcdServerService> log, IHostApplicationLifetime program) : IHostedService
+/// <remarks>It starts and stops in the thread pool, because a desktop program may wait for its host on the UI thread.</remarks>
+internal sealed class EtcdServerService(ParsedCommandLine settings, ILogger<EtcdServerService> log, IHostApplicationLifetime program)
+    : IHostedService, IAsyncDisposable, IDisposable
 {
     private IRunningServer? _server;
 
@@ -15,15 +17,21 @@ internal sealed class EtcdServerService(ParsedCommandLine settings, ILogger<Etcd
         var lines = new Logger(new HostLogSink(log), settings.Options.LogLevel, TimeProvider.System);
         foreach (Notice notice in settings.Notices)
             lines.Write(notice.Level, notice.Text);
-        _server = await ServerStart.RunAsync(settings.Options, lines, cancellationToken);
+        _server = await Task.Run(() => ServerStart.RunAsync(settings.Options, lines, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
         _ = StopWithAsync(_server, lines);
     }
 
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    /// <summary>Also stops the member, because a host whose start has failed is disposed without a stop.</summary>
+    public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _server, null) is { } server)
-            await server.DisposeAsync();
+            await Task.Run(() => server.DisposeAsync().AsTask(), CancellationToken.None).ConfigureAwait(false);
     }
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     /// <summary>A program that counts on its etcd cannot go on without it.</summary>
     private async Task StopWithAsync(IRunningServer server, Logger lines)

@@ -58,12 +58,12 @@ public sealed class EtcdTestServer : IAsyncDisposable
             var server = new EtcdTestServer(folder, members, certificates);
             try
             {
-                await server.StartAllAsync(cancellationToken);
+                await server.StartAllAsync(cancellationToken).ConfigureAwait(false);
                 return server;
             }
             catch (Exception problem)
             {
-                await server.DisposeAsync();
+                await server.DisposeAsync().ConfigureAwait(false);
                 // Between the choice of a port and its use, another process may have taken it.
                 if (attempt == Attempts || !TestPorts.IsTaken(problem))
                     throw;
@@ -86,14 +86,15 @@ public sealed class EtcdTestServer : IAsyncDisposable
     /// <summary>Stops all members and starts them again. Keys, leases and users are what they were.</summary>
     public async Task RestartAsync(CancellationToken cancellationToken = default)
     {
-        await StopAllAsync();
-        await StartAllAsync(cancellationToken);
+        await Task.WhenAll(_members.Select(static member => member.StopAsync())).ConfigureAwait(false);
+        await StartAllAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Stops the members and deletes their data.</summary>
+    /// <summary>Stops the members and deletes their data. Starts that are under way, and later ones, throw
+    /// <see cref="ObjectDisposedException"/>.</summary>
     public async ValueTask DisposeAsync()
     {
-        await StopAllAsync();
+        await Task.WhenAll(_members.Select(static member => member.CloseAsync())).ConfigureAwait(false);
         _folder.Delete();
     }
 
@@ -101,16 +102,14 @@ public sealed class EtcdTestServer : IAsyncDisposable
     {
         // A member is started when its cluster has a leader. If one fails, the others would wait for it for ever.
         using var start = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] starts = [.. _members.Select(member => Task.Run(() => member.StartAsync(start.Token), CancellationToken.None))];
-        await foreach (Task each in Task.WhenEach(starts))
+        Task[] starts = [.. _members.Select(member => member.StartAsync(start.Token))];
+        await foreach (Task each in Task.WhenEach(starts).ConfigureAwait(false))
         {
             if (each.IsCompletedSuccessfully)
                 continue;
-            await start.CancelAsync();
+            await start.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(starts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await each; // The first that failed says why.
+            await each.ConfigureAwait(false); // The first that failed says why.
         }
     }
-
-    private Task StopAllAsync() => Task.WhenAll(_members.Select(static member => Task.Run(member.StopAsync)));
 }

@@ -16,6 +16,7 @@ internal sealed class TestMember
     private readonly ServerOptions _options;
     private readonly Logger _log;
     private readonly SemaphoreSlim _gate = new(1);
+    private readonly CancellationTokenSource _closed = new();
     private EtcdServer? _server;
 
     private TestMember(ServerOptions options, Logger log) => (_options, _log) = (options, log);
@@ -38,10 +39,15 @@ internal sealed class TestMember
     /// <summary>Returns when the member serves; at once if it does.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        await _gate.WaitAsync(cancellationToken);
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            _server ??= await EtcdServer.StartAsync(_options, _log, cancellationToken);
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closed.Token);
+            _server ??= await EtcdServer.StartAsync(_options, _log, end.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException ended) when (_closed.IsCancellationRequested)
+        {
+            throw new ObjectDisposedException($"the {nameof(EtcdTestServer)} has been disposed", ended);
         }
         finally
         {
@@ -52,17 +58,24 @@ internal sealed class TestMember
     /// <summary>Does nothing if the member does not run.</summary>
     public async Task StopAsync()
     {
-        await _gate.WaitAsync();
+        await _gate.WaitAsync().ConfigureAwait(false);
         try
         {
             if (_server is not null)
-                await _server.DisposeAsync();
+                await _server.DisposeAsync().ConfigureAwait(false);
             _server = null;
         }
         finally
         {
             _gate.Release();
         }
+    }
+
+    /// <summary>Stops the member for good, also while it starts.</summary>
+    public async Task CloseAsync()
+    {
+        await _closed.CancelAsync().ConfigureAwait(false);
+        await StopAsync().ConfigureAwait(false);
     }
 
     private static ServerOptions NewOptions(EtcdTestServerOptions wanted, string name, Uri peer, string cluster, string folder, TestCertificates? certificates)

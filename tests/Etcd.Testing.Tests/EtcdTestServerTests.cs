@@ -37,6 +37,34 @@ public sealed class EtcdTestServerTests
     }
 
     [Fact]
+    public async Task Start_CancelledAsItBecomesReady_Throws()
+    {
+        using var cancel = new CancellationTokenSource();
+        var options = new EtcdTestServerOptions { Log = CancelWhenServing };
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => EtcdTestServer.StartAsync(options, cancel.Token));
+
+        void CancelWhenServing(string line)
+        {
+            if (line.Contains("ready to serve client requests", StringComparison.Ordinal))
+                cancel.Cancel();
+        }
+    }
+
+    [Fact]
+    public async Task Dispose_EndsAStartThatWaitsForAQuorum_AndAllowsNoOther()
+    {
+        EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Members = 2 }, Cancellation);
+        await Task.WhenAll(etcd.StopMemberAsync(0), etcd.StopMemberAsync(1));
+        Task alone = etcd.StartMemberAsync(0, Cancellation);
+
+        await etcd.DisposeAsync().AsTask().WaitAsync(Wait.Limit, Cancellation);
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => alone);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => etcd.RestartAsync(Cancellation));
+    }
+
+    [Fact]
     public async Task StopMember_OneOfThree_TheOthersGoOnAndItComesBack()
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Members = 3 }, Cancellation);

@@ -1,10 +1,12 @@
 using Etcd.Client.V2;
 using Etcd.Protocol.Rpc;
 using Etcd.Testing;
+using Etcd.TestKit;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 
 namespace Etcd.Client.Extensions.Tests.Client;
@@ -14,6 +16,35 @@ public sealed class CallerContextTests(SharedServer server)
 {
     private readonly string _key = Guid.NewGuid().ToString();
     private readonly UiContext _ui = new();
+
+    [Fact]
+    public async Task TestServer_StartsAndStops_PostsNothing()
+    {
+        EtcdTestServer etcd = await _ui.Call(() => EtcdTestServer.StartAsync(Cancellation));
+        await _ui.Call(() => etcd.StopMemberAsync(0));
+        await _ui.Call(() => etcd.StartMemberAsync(0, Cancellation));
+        await _ui.Call(() => etcd.RestartAsync(Cancellation));
+        await _ui.Call(() => etcd.DisposeAsync().AsTask());
+
+        Assert.Equal(0, _ui.Posts);
+    }
+
+    [Fact]
+    public async Task HostedMember_StartsAndStops_PostsNothing()
+    {
+        using var folder = new TempDirectory();
+        string client = $"http://127.0.0.1:{Ports.Next()}", peer = $"http://127.0.0.1:{Ports.Next()}";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddEtcdServer(
+            $"--data-dir={folder.Combine("etcd")}", $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
+            $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--initial-cluster=default={peer}");
+        using IHost program = builder.Build();
+
+        await _ui.Call(() => program.StartAsync(Cancellation));
+        await _ui.Call(() => program.StopAsync(Cancellation));
+
+        Assert.Equal(0, _ui.Posts);
+    }
 
     [Theory]
     [InlineData(false)]

@@ -137,7 +137,10 @@ internal sealed class LockQueue
     {
         try
         {
-            return await FindOlderAsync(place, cancellationToken).ConfigureAwait(false) is (null, var header) ? header.Revision : null;
+            if (await FindOlderAsync(place, cancellationToken).ConfigureAwait(false) is (null, var header))
+                return header.Revision;
+            await place.YieldAsync(_client, cancellationToken).ConfigureAwait(false);
+            return null;
         }
         catch (SessionExpiredException)
         {

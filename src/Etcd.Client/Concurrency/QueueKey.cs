@@ -97,8 +97,18 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     /// ends.</summary>
     /// <param name="revision">A revision at which it was the first.</param>
     public void Hold(Session session, string prefix, long revision) => session.Keys.Add(Key, revision, async cancellationToken =>
-        await FindOlderAsync(session.Client, prefix, cancellationToken).ConfigureAwait(false)
-            is { Succeeded: true, Responses: [{ ResponseRange.Kvs: [] }] });
+    {
+        TxnResponse response = await FindOlderAsync(session.Client, prefix, cancellationToken).ConfigureAwait(false);
+        if (response is { Succeeded: true, Responses: [{ ResponseRange.Kvs: [] }] })
+            return true;
+        await YieldAsync(session.Client, cancellationToken).ConfigureAwait(false);
+        return false;
+    });
+
+    /// <summary>Deletes a holder's key that a restore has put behind another. <see cref="IsThere"/> would otherwise go on guarding the
+    /// writes of both.</summary>
+    public Task YieldAsync(EtcdClient client, CancellationToken cancellationToken) =>
+        client.Kv.Txn().If(IsThere()).Then(Operation.Delete(KeyRange.One(Key))).CommitAsync(cancellationToken);
 
     /// <summary>Reads the key just before this one, if this one still exists.</summary>
     private Task<TxnResponse> FindOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)

@@ -97,6 +97,9 @@ public sealed class RestoredServerTests : IDisposable
         await RestoreAsync(server, isOvertaken);
 
         await Wait.UntilAsync(() => new[] { held.Lost, second.Lost, third.Lost }.All(static lost => lost.IsCancellationRequested));
+        // The keys of the later holders are gone, so their guarded writes fail.
+        Assert.Equal([first.LeaseId], (await client.Kv.RangeAsync(KeyRange.Prefix(""), Cancelled)).Kvs
+            .Select(static pair => pair.Lease).Where(static lease => lease != 0).Distinct());
     }
 
     [Fact]

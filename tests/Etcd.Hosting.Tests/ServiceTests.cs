@@ -43,6 +43,25 @@ public sealed class ServiceTests
     }
 
     [Fact]
+    public async Task AddEtcdServer_DisposedWhileItWaitsForAQuorum_EndsItsStart()
+    {
+        using var folder = new TempDirectory();
+        string client = $"http://127.0.0.1:{Ports.Next()}", peer = $"http://127.0.0.1:{Ports.Next()}";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddEtcdServer(
+            $"--data-dir={folder.Path}/etcd", $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
+            $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
+            $"--initial-cluster=default={peer},absent=http://127.0.0.1:{Ports.Next()}");
+        IHost program = builder.Build();
+        Task starting = program.StartAsync(Cancellation);
+        await Wait.UntilAsync(() => Directory.Exists(folder.Combine("etcd")));
+
+        program.Dispose();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting.WaitAsync(Wait.Limit, Cancellation));
+    }
+
+    [Fact]
     public void AddEtcdServer_WrongFlag_IsRefusedAtOnce()
     {
         ArgumentException refused = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddEtcdServer("--data-dirs=x"));

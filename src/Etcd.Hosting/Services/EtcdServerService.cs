@@ -10,28 +10,36 @@ namespace Etcd.Hosting.Services;
 internal sealed class EtcdServerService(ParsedCommandLine settings, ILogger<EtcdServerService> log, IHostApplicationLifetime program)
     : IHostedService, IAsyncDisposable, IDisposable
 {
+    private readonly CancellationTokenSource _disposed = new();
+    private Task _starting = Task.CompletedTask;
     private IRunningServer? _server;
 
-    public async Task StartAsync(CancellationToken cancellationToken)
-    {
-        var lines = new Logger(new HostLogSink(log), settings.Options.LogLevel, TimeProvider.System);
-        foreach (Notice notice in settings.Notices)
-            lines.Write(notice.Level, notice.Text);
-        _server = await Task.Run(() => ServerStart.RunAsync(settings.Options, lines, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
-        _ = StopWithAsync(_server, lines);
-    }
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        _starting = Task.Run(() => StartMemberAsync(cancellationToken), cancellationToken);
 
-    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+    public Task StopAsync(CancellationToken cancellationToken) => Interlocked.Exchange(ref _server, null) is { } server
+        ? Task.Run(() => server.DisposeAsync().AsTask(), CancellationToken.None)
+        : Task.CompletedTask;
 
     /// <summary>Also stops the member, because a host whose start has failed is disposed without a stop.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _server, null) is { } server)
-            await Task.Run(() => server.DisposeAsync().AsTask(), CancellationToken.None).ConfigureAwait(false);
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        await _starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await StopAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private async Task StartMemberAsync(CancellationToken cancellationToken)
+    {
+        var lines = new Logger(new HostLogSink(log), settings.Options.LogLevel, TimeProvider.System);
+        foreach (Notice notice in settings.Notices)
+            lines.Write(notice.Level, notice.Text);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposed.Token);
+        _server = await ServerStart.RunAsync(settings.Options, lines, end.Token);
+        _ = StopWithAsync(_server, lines);
+    }
 
     /// <summary>A program that counts on its etcd cannot go on without it.</summary>
     private async Task StopWithAsync(IRunningServer server, Logger lines)

@@ -3,6 +3,7 @@ using Etcd.Cryptography;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Encryption.Sources.Tokens;
 using Etcd.Encryption.Sources.Vault;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.Encryption.Sources;
@@ -101,7 +102,8 @@ public sealed partial class KeySources(Func<string, string?> environment)
             new KeyFileSource(KeyPath.Resolve(text, environment), KeyPath.Describe(text, environment), KeyPath.CredentialIn(text)),
         VaultSource.Scheme => new VaultSource(text, environment),
         TokenUri.Scheme => new TokenSource(TokenUri.Parse(text, environment)),
-        _ when File.Exists(text) => throw Invalid.Key($"the encryption key {text} has no scheme", $"write file:{text}"),
+        _ when File.Exists(text) =>
+            throw Invalid.Key($"the encryption key {text} has no scheme", $"write {PosixShell.Quote($"file:{text}")}"),
         // The text is not repeated: it may be the key itself.
         _ => throw Invalid.Key("the encryption key does not begin with file:, vault: or pkcs11:", Forms),
     };

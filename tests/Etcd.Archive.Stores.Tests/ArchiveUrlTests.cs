@@ -20,6 +20,10 @@ public sealed class ArchiveUrlTests
         Assert.All(["file://" + folder, new Uri(folder).AbsoluteUri], url => Assert.Equal(folder, ArchiveUrl.Parse(url).Path));
     }
 
+    [Fact]
+    public void Check_PathWithASpace_QuotesItsUrlForTheShell() => Assert.Matches(
+        "^write ['\"]file:///my backups['\"]$", Assert.Throws<ArchiveException>(() => ObjectStores.Check("/my backups")).Fix);
+
     [Theory]
     [InlineData("", "file:///absolute/path")]
     [InlineData("/var/backups", "write file:///var/backups")]

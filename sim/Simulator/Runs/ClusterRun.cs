@@ -219,13 +219,18 @@ internal sealed class ClusterRun
         if (Failed())
             return;
         _world.At(_scheduler.Now, "missing machines", _world.Replacer.BootMissing);
-        TimeSpan deadline = _scheduler.Now + s_patience;
+        TimeSpan patience = MayElectSlowly() ? 5 * s_patience : s_patience, deadline = _scheduler.Now + patience;
         // Clients get the answers to their last calls first.
         _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(5), Failed);
         _scheduler.RunUntil(deadline, () => Failed() || HasSettled());
         if (!Failed() && !HasSettled() && !_world.HasStrandedLastVoter)
-            _world.Findings.Add("no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
+            _world.Findings.Add("no recovery", $"after {patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
     }
+
+    /// <summary>Whether a member without pre-vote has a shorter election timeout than another. As in etcd's raft, each of its campaigns
+    /// restarts the other's timer, so with 800 ms against 1,200 ms a longer log gets its turn in only one term of sixteen.</summary>
+    private bool MayElectSlowly() => _world.Members.Any(hasty => hasty.StartOptions is { PreVote: false } options
+        && _world.Members.Any(other => other.StartOptions?.ElectionTimeout > options.ElectionTimeout));
 
     /// <summary>Waits until one leader has led long enough for all leases to end. It may first hand over to a fitter member.</summary>
     /// <returns>Since when the time of every lease has run.</returns>

@@ -139,18 +139,8 @@ public sealed class Election(EtcdClient client, string name)
 
     private Compare IsLeader() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
 
-    private Task<RangeResponse> FirstAsync(CancellationToken cancellationToken)
-    {
-        KeyRange contenders = KeyRange.Prefix(_prefix);
-        return client.Kv.RangeAsync(new RangeRequest
-        {
-            Key = contenders.Key,
-            RangeEnd = contenders.End,
-            Limit = 1,
-            SortOrder = RangeRequest.Types.SortOrder.Ascend,
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-        }, cancellationToken);
-    }
+    private Task<RangeResponse> FirstAsync(CancellationToken cancellationToken) =>
+        client.Kv.RangeAsync(QueueKey.OldestRequest(_prefix), cancellationToken);
 
     private async Task<(ResponseHeader Header, KeyValue Pair)> FirstPutAsync(long revision, CancellationToken cancellationToken)
     {

@@ -19,15 +19,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     public static async Task<QueueKey> EnterAsync(Session session, string prefix, ByteString value, bool isQueued, CancellationToken cancellationToken)
     {
         ByteString key = ByteString.CopyFromUtf8($"{prefix}{session.LeaseId:x}");
-        KeyRange contenders = KeyRange.Prefix(prefix);
-        var first = new RangeRequest
-        {
-            Key = contenders.Key,
-            RangeEnd = contenders.End,
-            Limit = 1,
-            SortOrder = RangeRequest.Types.SortOrder.Ascend,
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-        };
+        RangeRequest first = OldestRequest(prefix);
         await session.Departures.WaitAsync(key, cancellationToken).ConfigureAwait(false);
         if (session.Departures.Unconfirmed(key) is { } revision)
             await DeleteAsync(session, key, revision).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -61,6 +53,20 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             if (place.OldValue is null || (attempts > 1 && !isQueued))
                 await DeleteAsync(session, key, place.Revision).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>The request for the first key of a queue.</summary>
+    public static RangeRequest OldestRequest(string prefix)
+    {
+        KeyRange contenders = KeyRange.Prefix(prefix);
+        return new RangeRequest
+        {
+            Key = contenders.Key,
+            RangeEnd = contenders.End,
+            Limit = 1,
+            SortOrder = RangeRequest.Types.SortOrder.Ascend,
+            SortTarget = RangeRequest.Types.SortTarget.Create,
+        };
     }
 
     private static QueueKey From(ByteString key, TxnResponse response)
@@ -108,21 +114,13 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     /// <summary>Deletes a holder's key that a restore has put behind another. <see cref="IsThere"/> would otherwise go on guarding the
     /// writes of both.</summary>
     public Task YieldAsync(EtcdClient client, CancellationToken cancellationToken) =>
-        client.Kv.Txn().If(IsThere()).Then(Operation.Delete(KeyRange.One(Key))).CommitAsync(cancellationToken);
+        DeleteOnceAsync(client, Key, Revision, cancellationToken);
 
     /// <summary>Reads the key just before this one, if this one still exists.</summary>
     private Task<TxnResponse> FindOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)
     {
-        KeyRange contenders = KeyRange.Prefix(prefix);
-        var older = new RangeRequest
-        {
-            Key = contenders.Key,
-            RangeEnd = contenders.End,
-            Limit = 1,
-            SortOrder = RangeRequest.Types.SortOrder.Descend,
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-            MaxCreateRevision = Revision - 1,
-        };
+        RangeRequest older = OldestRequest(prefix);
+        (older.SortOrder, older.MaxCreateRevision) = (RangeRequest.Types.SortOrder.Descend, Revision - 1);
         return client.Kv.Txn().If(IsThere()).Then(Operation.Range(older)).CommitAsync(cancellationToken);
     }
 
@@ -134,13 +132,17 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     public static Task<TxnResponse> DeleteAsync(Session session, ByteString key, long revision)
     {
         session.Keys.Remove(key);
-        Task<TxnResponse> deleting = session.RepeatAsync(() => session.Client.Kv.Txn()
-            .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
-            .Then(Operation.Delete(KeyRange.One(key)))
-            .CommitAsync(session.Expired), session.Expired);
+        Task<TxnResponse> deleting =
+            session.RepeatAsync(() => DeleteOnceAsync(session.Client, key, revision, session.Expired), session.Expired);
         session.Departures.Add(key, deleting, revision);
         return deleting;
     }
+
+    private static Task<TxnResponse> DeleteOnceAsync(
+        EtcdClient client, ByteString key, long revision, CancellationToken cancellationToken) => client.Kv.Txn()
+            .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
+            .Then(Operation.Delete(KeyRange.One(key)))
+            .CommitAsync(cancellationToken);
 
     public Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
 }

@@ -93,7 +93,8 @@ public sealed class WhoPassesTests : IDisposable
         Assert.Contains("ETCD_DATA_DIR=/var/lib/etcd/default\n", unit, StringComparison.Ordinal);
         Assert.Contains("ETCD_DATA_DIR=\"/var/lib/etcd/default\"", Text("a/etcd.conf"), StringComparison.Ordinal);
         Assert.False(File.Exists(P("a/etcd.service")));
-        Assert.Matches("-m 700 -o etcd -g etcd /var/lib/etcd/default['\"]$", ClusterSetup.NextCommands(Plan(Two))[0]);
+        string end = "-m 700 -o etcd -g etcd /var/lib/etcd/default" + (OperatingSystem.IsWindows() ? '"' : '\'');
+        Assert.EndsWith(end, ClusterSetup.NextCommands(Plan(Two))[0], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -199,7 +199,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
 
         await AssertRejectedAsync("was altered or cut off", "file://" + copy, "--data-dir", Data);
         await AssertRejectedAsync("expected sha256", snapshot, "--data-dir", Data);
-        await AssertRejectedAsync($"file://{copy}", copy, "--data-dir", Data);
+        await AssertRejectedAsync($"write file://{copy}", copy, "--data-dir", Data);
         await AssertRejectedAsync("--rev cannot be used with a snapshot file", snapshot, "--data-dir", Data, "--rev", "2");
     }
 

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Errors;
 using SQLitePCL;
 
@@ -8,7 +9,13 @@ namespace Cfssl.Store;
 /// <summary>Uses the SQLite library of this machine, so that cfssl is one file and gets the distribution's security fixes.</summary>
 internal static class SystemSqlite
 {
-    private static readonly string[] s_names = ["libsqlite3.so.0", "libsqlite3.so", "libsqlite3.dylib", "winsqlite3"];
+    /// <summary>Windows and macOS would search the working directory for a bare name.</summary>
+    private static readonly string[] s_names = Os.Name switch
+    {
+        "windows" => [Path.Join(Environment.SystemDirectory, "winsqlite3.dll")],
+        "darwin" => ["/usr/lib/libsqlite3.dylib"],
+        _ => ["libsqlite3.so.0", "libsqlite3.so"],
+    };
 
     private static readonly Lazy<nint> s_library = new(Load);
 

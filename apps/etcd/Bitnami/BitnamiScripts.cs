@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Etcd.Client;
+using Etcd.Foundation.Platform;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
@@ -131,7 +132,7 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
 
     private async Task<bool> RunEtcdctlAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo("etcdctl", arguments) { UseShellExecute = false };
+        ProcessStartInfo start = Programs.Prepare(Programs.OfThisPackage("etcdctl"), arguments);
         (string Name, string Value)[] settings =
         [
             ("CACERT", variables["ETCD_TRUSTED_CA_FILE"]), ("CERT", variables["ETCD_CERT_FILE"]), ("KEY", variables["ETCD_KEY_FILE"]),

@@ -20,18 +20,12 @@ internal static class ChildProcess
         CancellationToken stopping, CancellationToken cancellationToken)
     {
         terminal.Out.Flush();
-        var start = new ProcessStartInfo(WindowsPrograms.Find(command[0]))
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = !terminal.IsConsole,
-            RedirectStandardError = !terminal.IsConsole,
-        };
-        foreach (string argument in command.Skip(1))
-            start.ArgumentList.Add(argument);
-        foreach ((string name, string value) in variables)
-            start.Environment[name] = value;
         try
         {
+            ProcessStartInfo start = Programs.Prepare(command[0], command.Skip(1));
+            start.RedirectStandardOutput = start.RedirectStandardError = !terminal.IsConsole;
+            foreach ((string name, string value) in variables)
+                start.Environment[name] = value;
             using Process process = Process.Start(start)!;
             Task copying = terminal.IsConsole ? Task.CompletedTask : Task.WhenAll(
                 CopyAsync(process.StandardOutput.BaseStream, terminal.Out), CopyAsync(process.StandardError.BaseStream, terminal.Error));

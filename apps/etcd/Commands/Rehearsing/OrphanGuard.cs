@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.App.Commands.Rehearsing;
 
@@ -8,12 +9,18 @@ internal sealed class OrphanGuard(Process child) : IDisposable
 {
     private const string Shell = "/bin/sh";
 
-    private readonly Process? _shell = !File.Exists(Shell) ? null : Process.Start(
-        new ProcessStartInfo(Shell, ["-c", $"read -r _; kill -KILL {child.Id}"]) { RedirectStandardInput = true, UseShellExecute = false });
+    private readonly Process? _shell = File.Exists(Shell) ? StartShell(child.Id) : null;
 
     public void Dispose()
     {
         _shell?.Kill();
         _shell?.Dispose();
+    }
+
+    private static Process? StartShell(int childId)
+    {
+        ProcessStartInfo start = Programs.Prepare(Shell, "-c", $"read -r _; kill -KILL {childId}");
+        start.RedirectStandardInput = true;
+        return Process.Start(start);
     }
 }

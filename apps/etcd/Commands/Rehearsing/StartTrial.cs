@@ -51,13 +51,9 @@ internal sealed class StartTrial
     /// <returns>What it served, or why it did not.</returns>
     public async Task<(Served? Served, string Failure)> RunAsync(string program)
     {
-        var start = new ProcessStartInfo(program, _flags)
-        {
-            WorkingDirectory = _scratch.Root,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
+        ProcessStartInfo start = Programs.Prepare(program, _flags);
+        start.WorkingDirectory = _scratch.Root;
+        start.RedirectStandardOutput = start.RedirectStandardError = true;
         foreach (string name in start.Environment.Keys.Except(["PATH", "DOTNET_ROOT"]).ToArray())
             start.Environment.Remove(name);
         // Go's 3.4 starts on other processors than x86 only with this.

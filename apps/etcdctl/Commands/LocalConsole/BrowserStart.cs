@@ -24,7 +24,7 @@ internal sealed class BrowserStart(Terminal terminal) : IDisposable
             _folder = Directory.CreateTempSubdirectory("etcdctl-console-"); // With mode 0700.
             string file = Path.Combine(_folder.FullName, "open.html");
             File.WriteAllText(file, $"""<!doctype html><title>etcd</title><meta http-equiv="refresh" content="0;url={address}">""");
-            Process.Start(browser, [file]).Dispose();
+            Process.Start(Programs.Prepare(browser, file))!.Dispose();
         }
         catch (Exception problem) when (problem is Win32Exception or IOException or UnauthorizedAccessException)
         {

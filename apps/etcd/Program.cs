@@ -48,7 +48,7 @@ internal static class Program
     {
         if (BitnamiScripts.Find(CalledAs(), arguments) is var (script, rest))
             return await RunBitnamiScriptAsync(script, rest);
-        if (arguments is ["init" or "join" or "adopt" or "check" or "rehearse", ..])
+        if (arguments is ["init" or "join" or "adopt" or "check" or "secret" or "rehearse", ..])
         {
             return await Cli.ConsoleProgram.RunAsync(
                 arguments, static (words, terminal, _) => SetupCommand.RunAsync(words, terminal, default));

@@ -11,7 +11,7 @@ Requires: libc.so.6(GLIBC_@GLIBC@)(64bit)
 Requires(pre): /usr/sbin/useradd /usr/bin/find
 Requires(posttrans): /usr/bin/awk /usr/bin/find
 Recommends: openssl-libs
-Suggests: sqlite-libs
+Suggests: sqlite-libs, tpm2-tss
 
 # The programs are stripped, and may be for another architecture.
 %global __os_install_post %{nil}

@@ -19,6 +19,9 @@ public sealed partial class KeySources(Func<string, string?> environment)
     /// <inheritdoc cref="KeyPath.MakeAbsolute"/>
     public static string WithAbsolutePaths(string keys) => KeyPath.MakeAbsolute(keys);
 
+    /// <summary>The single sources in a value of <c>--encryption-key</c>.</summary>
+    public static string[] Split(string keys) => keys.Trim() is [_, ..] all ? CommaBeforeScheme().Split(all) : [];
+
     /// <summary>The content of a key file with which a member can encrypt.</summary>
     /// <exception cref="KeyException">It holds something else.</exception>
     public static byte[] ReadDailyKeyFile(string path)

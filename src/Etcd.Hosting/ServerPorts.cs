@@ -19,6 +19,7 @@ using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Pods;
+using Etcd.Hosting.Restarting;
 using Etcd.Hosting.Security;
 using Etcd.Hosting.Tracing;
 using Etcd.Kubernetes;
@@ -118,9 +119,9 @@ internal sealed class ServerPorts(
         if (options.OwnsProcess)
             HeapLimit.Check(log.For("hosting"));
         run.Jobs.Start(lifetime, "heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));
-        var startFiles = new StartFiles(options, _reserved.Policies.Peer, member);
-        startFiles.Declare();
-        run.Jobs.Start(lifetime, "files of the next start", startFiles.RunAsync);
+        var nextStart = new NextStartMonitor(new PresentStart(options, _reserved.Policies.Peer, member));
+        nextStart.Declare();
+        run.Jobs.Start(lifetime, "files of the next start", nextStart.RunAsync);
         var health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
         run.Jobs.Start(lifetime, "health checks", health.RunAsync);
         api.Health.Set(isServing: true);

@@ -5,6 +5,7 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
+using Etcd.Settings;
 using Etcd.Store.Auth;
 using Etcd.Tls;
 
@@ -22,6 +23,7 @@ public static class StartFailure
         KeyException key => new BootException(key.Message, key.Fix, cause: key),
         ArchiveException archive => new BootException(archive.Message, archive.Fix, cause: archive),
         AuditException audit => new BootException(audit.Message, audit.Fix, cause: audit),
+        SettingsException settings => new BootException(settings.Message, "correct the file that the message names", cause: settings),
         AmbiguousNameException name => new BootException(name.Message, name.Fix, cause: name),
         SocketException or IOException or UnauthorizedAccessException => new BootException(problem.Message, "check the file or address that the message names", cause: problem),
         OutOfMemoryException => new BootException("out of memory", "give the process more memory (MemoryMax= in the unit file, the container's limit)", ProcessEnd.BrokenStatus, problem),

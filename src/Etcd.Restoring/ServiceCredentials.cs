@@ -23,7 +23,7 @@ internal static class ServiceCredentials
             return Path.Join(own, name);
         if (!s_copies.ContainsKey(name))
         {
-            UnitCredential? credential = ServiceUnit.FindCredential(ServerLaunch.UsualUnit, name);
+            UnitCredential? credential = UnitCredential.Find(ServerLaunch.UsualUnit, name);
             if (credential is not { IsEncrypted: true })
                 return credential?.Path;
             Offer(name, credential.Decrypt());

@@ -32,7 +32,7 @@ public static class CredentialVariables
             return;
         Environment.SetEnvironmentVariable(name, Resolve(name, reference, findCredential));
         IReadOnlyList<string> login = HoldsSecret(name) ? OutsideService.Of(name)!.Login : [];
-        SystemdCredential.LoadedVariables[name] = new LoadedVariable(reference, [name, .. login], () => HowToChange(credential));
+        SystemdCredential.LoadedVariables[name] = new LoadedVariable(reference, [name, .. login], () => UnitCredential.HowToChange(credential));
     }
 
     /// <returns>For a credential, its content if the variable is a secret, and otherwise its path. Other values stay as they are.</returns>
@@ -53,9 +53,4 @@ public static class CredentialVariables
             ? secret
             : throw new SettingsException($"the credential {credential} must hold only the value of {name}, on one line");
     }
-
-    /// <summary>Root's commands and the trial of <c>etcd check</c> have the credentials of the usual unit, but run outside it.</summary>
-    private static string HowToChange(string credential) =>
-        (UnitCredential.FindOwn(credential) ?? ServiceUnit.FindCredential(ServerLaunch.UsualUnit, credential))?.HowToChange()
-            ?? $"replace the file from which the unit loads {credential}";
 }

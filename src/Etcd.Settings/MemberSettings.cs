@@ -49,13 +49,7 @@ public sealed class MemberSettings
     public static MemberSettings Read(
         IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, string workingDirectory, Action<string> warn)
     {
-        string? Find(string name)
-        {
-            string variable = "ETCD_" + name.ToUpperInvariant().Replace('-', '_');
-            return FindFlag(arguments, name) ?? (variables.GetValueOrDefault(variable) is { Length: > 0 } given
-                ? VariableValue.Clean(variable, given, isSecret: name == EncryptionKey, warn)
-                : null);
-        }
+        string? Find(string name) => FindOutsideConfigFile(name, arguments, variables, warn);
         var settings = new MemberSettings(variables);
         if (Find(ConfigFile) is { Length: > 0 } file)
             settings.ReadFile(Path.Combine(workingDirectory, file));
@@ -64,8 +58,27 @@ public sealed class MemberSettings
         return settings;
     }
 
+    /// <summary>Changes the settings that lead to secrets: the encryption key, and the variables of Vault and the bucket.</summary>
+    internal MemberSettings WithSecrets(Func<string, string> change)
+    {
+        Set(EncryptionKey, change(this[EncryptionKey] ?? ""));
+        Variables = Variables.ToDictionary(
+            static each => each.Key, each => CredentialVariables.Names.Contains(each.Key) ? change(each.Value) : each.Value);
+        return this;
+    }
+
+    /// <summary>The value of a flag, or else of its variable.</summary>
+    internal static string? FindOutsideConfigFile(
+        string name, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, Action<string> warn)
+    {
+        string variable = "ETCD_" + name.ToUpperInvariant().Replace('-', '_');
+        return FindFlag(arguments, name) ?? (variables.GetValueOrDefault(variable) is { Length: > 0 } given
+            ? VariableValue.Clean(variable, given, isSecret: name == EncryptionKey, warn)
+            : null);
+    }
+
     /// <summary>Each of these flags has a value, and the last one counts.</summary>
-    private static string? FindFlag(IReadOnlyList<string> arguments, string name)
+    public static string? FindFlag(IReadOnlyList<string> arguments, string name)
     {
         string? value = null;
         for (int i = 0; i < arguments.Count; i++)

@@ -1,4 +1,4 @@
-using System.Net;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Settings;
 
@@ -11,7 +11,10 @@ public sealed record ServerLaunch(
 {
     public const string UsualUnit = "etcd.service";
 
-    public string WorkingDirectory => Unit?.WorkingDirectory ?? "";
+    /// <summary>The name under which a pod's variables stand that its manifest does not list.</summary>
+    private const string Unlisted = "envFrom";
+
+    public string WorkingDirectory { get => field ?? Unit?.WorkingDirectory ?? ""; private init; }
 
     public static ServerLaunch FromConfigFile(string path, IReadOnlyDictionary<string, string> variables) =>
         new(path, ["--config-file", path], variables);
@@ -40,18 +43,25 @@ public sealed record ServerLaunch(
         }
     }
 
+    /// <summary>The arguments and variables that a running member has.</summary>
+    public static ServerLaunch FromProcess(RunningProcess process) =>
+        process.ReadCommand() is [_, .. var arguments] && FileStatus.Read($"{process.Folder}/cwd") is not null
+            ? new($"process {process.Id}", arguments, process.ReadVariables())
+            {
+                WorkingDirectory = new FileInfo($"{process.Folder}/cwd").LinkTarget!,
+            }
+            : throw new SettingsException($"{FileStatus.CurrentUser} may not read the settings of process {process.Id}");
+
     /// <param name="name">Or a path.</param>
-    public static ServerLaunch FromUnit(string name)
+    public static ServerLaunch FromUnit(string name) => FromUnitFiles(UnitFiles.Open(name)).WithoutPlaceholders();
+
+    /// <summary>Its values may have placeholders, so it is for a caller that lets systemd run the unit's own lines.</summary>
+    public static ServerLaunch FromUnitFiles(UnitFiles files)
     {
-        string path = name.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(name)
-            : ServiceUnit.Find(Path.ChangeExtension(name, "service"), ServiceUnit.Folders)
-            ?? throw new SettingsException($"found no settings of a member: this machine has no unit {name}");
-        string folder = Path.GetDirectoryName(path)!;
-        ServiceUnit unit = ServiceUnit.Read(path, ServiceUnit.Folders.Contains(folder) ? ServiceUnit.Folders : [folder], Dns.GetHostName());
-        IReadOnlyList<string> command = ShellCommand.Unwrap(unit.Command) ?? unit.Command;
-        return IsEtcd(command[0].TrimStart('-', '+', '!', ':'))
-            ? new(path, [.. command.Skip(1)], unit.Variables, unit)
-            : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown")
+        var unit = ServiceUnit.Read(files);
+        return (ShellCommand.Unwrap(unit.Command) ?? [.. unit.Command]) is [var program, .. var arguments] && MemberProcess.IsEtcd(program)
+            ? new(files.Paths[0], arguments, unit.Variables, unit)
+            : throw new SettingsException($"{files.Paths[0]} starts {unit.Command.FirstOrDefault()}, so the settings of its etcd are unknown")
             {
                 StartsOtherProgram = true,
             };
@@ -67,19 +77,41 @@ public sealed record ServerLaunch(
             string[] words = [.. ListAt(container, "command").Concat(ListAt(container, "args")).Select(TextOf)];
             Dictionary<string, string> variables = [];
             foreach (YamlItem variable in ListAt(container, "env"))
-                variables[TextOf(At(variable, "name"))] = TextOf(At(variable, "value"));
-            if (words is [var program, .. var arguments] && IsEtcd(program))
-                return new(path, arguments, variables);
+            {
+                variables[TextOf(At(variable, "name"))] =
+                    At(variable, "valueFrom") is null ? TextOf(At(variable, "value")) : Placeholder.For("valueFrom");
+            }
+            if (ListAt(container, Unlisted).Count > 0)
+                variables[Unlisted] = Placeholder.For(Unlisted);
+            if (words is [var program, .. var arguments] && MemberProcess.IsEtcd(program))
+                return new ServerLaunch(path, arguments, variables).WithoutPlaceholders();
         }
         throw new SettingsException($"{path} is not a pod with a container whose command is etcd");
 
         static YamlItem? At(YamlItem? map, string key) => (map as YamlMap)?.Pairs.FirstOrDefault(pair => pair.Key == key).Value;
         static IReadOnlyList<YamlItem> ListAt(YamlItem? map, string key) => (At(map, key) as YamlList)?.Items ?? [];
-        static string TextOf(YamlItem? item) => (item as YamlText)?.Value ?? "";
+        // The kubelet replaces $(NAME) and $$.
+        static string TextOf(YamlItem? item) => ((item as YamlText)?.Value ?? "") is var text
+            && (text.Contains("$(", StringComparison.Ordinal) || text.Contains("$$", StringComparison.Ordinal)) ? Placeholder.For(text) : text;
     }
 
-    public MemberSettings ReadSettings(Action<string> warn) => MemberSettings.Read(Arguments, Variables, WorkingDirectory, warn);
+    /// <summary>The settings for a tool, in which the usual unit's credentials are <c>%d/NAME</c>. The tool decrypts those itself, because
+    /// their folder ends with the member.</summary>
+    public MemberSettings ReadSettings(Action<string> warn) => MemberSettings.Read(Arguments, Variables, WorkingDirectory, warn)
+        .WithSecrets(static value => value.Replace($"/run/credentials/{UsualUnit}/", "%d/", StringComparison.Ordinal));
 
-    // A shell or a container engine may give the server any other settings.
-    private static bool IsEtcd(string program) => Path.GetFileName(program).StartsWith("etcd", StringComparison.Ordinal);
+    /// <summary>Asks the running member for the values that only systemd or the kubelet could fill in.</summary>
+    public ServerLaunch WithoutPlaceholders()
+    {
+        Dictionary<string, string> variables = Variables.Where(static each => !Placeholder.IsIn(each.Value)).ToDictionary();
+        string[] open = [.. Variables.Keys.Except(variables.Keys)
+            .Where(static name => name.StartsWith("ETCD_", StringComparison.Ordinal) || ServiceVariables.Has(name) || name == Unlisted)];
+        if (Arguments.Concat(open.Select(name => Variables[name])).FirstOrDefault(Placeholder.IsIn) is not { } unknown)
+            return this with { Variables = variables };
+        ServerLaunch running = FromProcess(MemberProcess.Find(this) ?? throw new SettingsException(
+            $"only a running member can tell what {Placeholder.FirstIn(unknown)} stands for in {Origin}, and none was found"));
+        foreach ((string name, string value) in running.Variables.Where(each => open.Contains(each.Key) || open.Contains(Unlisted)))
+            variables.TryAdd(name, value);
+        return this with { Arguments = Arguments.Any(Placeholder.IsIn) ? running.Arguments : Arguments, Variables = variables };
+    }
 }

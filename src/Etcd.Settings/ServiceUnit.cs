@@ -1,93 +1,94 @@
 using System.Text.RegularExpressions;
-using Etcd.Foundation.Platform;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
 
-/// <summary>How a systemd unit, with its drop-ins and environment files, starts its program.</summary>
+/// <summary>How a systemd unit, with its environment files, starts its program. What only systemd knows is a
+/// <see cref="Placeholder"/>.</summary>
 /// <param name="Command">The program and its arguments, with variables replaced.</param>
-/// <param name="User">Empty for root.</param>
-public sealed partial record ServiceUnit(
-    string Name, IReadOnlyList<string> Command, IReadOnlyDictionary<string, string> Variables, string WorkingDirectory, string User)
+public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> Command, IReadOnlyDictionary<string, string> Variables)
 {
     private const int MatchMilliseconds = 10_000;
 
-    /// <summary>Where systemd looks for units; the first wins. Other systems have none.</summary>
-    public static IReadOnlyList<string> Folders { get; } = !Os.IsLinux ? [] :
-        ["/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
+    /// <summary>The variables that systemd sets by itself, other than those of folders.</summary>
+    private static readonly string[] s_ofSystemd = ["HOME", "USER", "LOGNAME", "SHELL", "PATH", "LANG", "INVOCATION_ID"];
 
-    /// <summary>Those that exist. The last one wins.</summary>
-    public IReadOnlyList<string> EnvironmentFiles { get; private init; } = [];
+    /// <summary>The settings that make systemd create a folder for the unit, and where.</summary>
+    public static IReadOnlyDictionary<string, string> FolderSettings { get; } = new Dictionary<string, string>
+    {
+        ["StateDirectory"] = "/var/lib",
+        ["LogsDirectory"] = "/var/log",
+        ["CacheDirectory"] = "/var/cache",
+        ["RuntimeDirectory"] = "/run",
+        ["ConfigurationDirectory"] = "/etc",
+    };
+
+    public string Name => Files.Name;
+
+    public string WorkingDirectory => Known(Files, "WorkingDirectory").LastOrDefault("/").TrimStart('-');
+
+    /// <summary>Empty for root.</summary>
+    public string User => Known(Files, "User").LastOrDefault("");
 
     /// <summary>Empty for the user's own.</summary>
-    public string Group { get; private init; } = "";
+    public string Group => Known(Files, "Group").LastOrDefault("");
 
-    public IReadOnlyList<string> SupplementaryGroups { get; private init; } = [];
+    public IReadOnlyList<string> SupplementaryGroups => [.. Known(Files, "SupplementaryGroups").SelectMany(Words)];
 
-    public UnitSandbox Sandbox { get; private init; } = new(static _ => []);
+    /// <summary>Those that existed when the unit was read. The last one wins.</summary>
+    public IReadOnlyList<string> EnvironmentFiles { get; private init; } = [];
 
-    /// <summary>The <c>Key=value</c> lines that decide what its program sees and may do. Null if another unit with the same lines would not
-    /// be alike, because the user or the path of a credential depends on the unit's name, or a prefix of the command lifts them.</summary>
-    public IReadOnlyList<string>? ExecutionSettings { get; private init; }
+    public UnitSandbox Sandbox => new(Files);
 
-    /// <returns>Null if no folder has it. A masked unit is passed over: people mask a service to keep it stopped.</returns>
-    public static string? Find(string name, IEnumerable<string> folders) => folders.Select(folder => Path.Combine(folder, name))
-        .FirstOrDefault(static path => File.Exists(path) && new FileInfo(path).LinkTarget != "/dev/null");
-
-    /// <param name="folders">Searched for drop-ins.</param>
     /// <exception cref="SettingsException">A file is unreadable, or the unit starts nothing.</exception>
-    public static ServiceUnit Read(string path, IEnumerable<string> folders, string hostName)
+    public static ServiceUnit Read(UnitFiles files)
     {
-        Dictionary<string, List<string>> settings = ReadWithDropIns(path, folders);
-        IEnumerable<string> All(string key) => settings.GetValueOrDefault(key, []).Select(value => Specify(value, path, hostName));
-
-        Dictionary<string, string> variables = [];
-        foreach (string[] pair in All("Environment").SelectMany(Words).Select(static word => word.Split('=', 2)))
-            variables[pair[0]] = pair.ElementAtOrDefault(1) ?? "";
-        string[] files = [.. All("EnvironmentFile").SelectMany(FindFiles)];
-        foreach (string file in files)
+        if (files.Hidden is [var hidden, ..])
+            throw new SettingsException($"cannot read {hidden}: permission denied");
+        Dictionary<string, string> variables = VariablesOfFolders(files);
+        foreach (string name in files.Values("PassEnvironment").SelectMany(Words))
+            variables[name] = Placeholder.For($"PassEnvironment={name}");
+        foreach (string[] pair in files.Values("Environment").SelectMany(Words).Select(static word => word.Split('=', 2)))
+            variables[pair[0]] = WithoutEscapes(pair.ElementAtOrDefault(1) ?? "");
+        string[] environmentFiles = FindEnvironmentFiles(files);
+        foreach (string file in environmentFiles)
             EnvironmentFile.Read(file, variables, skipsOtherLines: true);
-        HashSet<string> unset = [.. All("UnsetEnvironment").SelectMany(Words)];
+        HashSet<string> unset = [.. files.Values("UnsetEnvironment").SelectMany(Words)];
         variables = variables.Where(each => !unset.Overlaps([each.Key, $"{each.Key}={each.Value}"])).ToDictionary();
-        string start = All("ExecStart").LastOrDefault() ?? throw new SettingsException($"{path} is not a unit with an ExecStart= line");
-        bool isTiedToUnit = All("DynamicUser").Any() || start[0] is '+' or '!'
-            || variables.Values.Append(start).Any(static value => value.Contains("/run/credentials/", StringComparison.Ordinal));
-        return new ServiceUnit(
-            Path.GetFileName(path), [.. Words(start).SelectMany(word => Expand(word, variables))], variables,
-            All("WorkingDirectory").LastOrDefault("/").TrimStart('-'), All("User").LastOrDefault(""))
-        {
-            EnvironmentFiles = files,
-            Group = All("Group").LastOrDefault(""),
-            SupplementaryGroups = [.. All("SupplementaryGroups").SelectMany(Words)],
-            Sandbox = new UnitSandbox(All),
-            ExecutionSettings = isTiedToUnit ? null : [.. settings.Keys.SelectMany(key => ExecutionSetting.Copy(key, All(key)))],
-        };
+
+        string start = files.Values("ExecStart").LastOrDefault()
+            ?? throw new SettingsException($"{files.Paths[0]} is not a unit with an ExecStart= line");
+        string prefix = PrefixOf(start);
+        // After @ the second word is the name that the program sees, and a colon keeps variables as they are.
+        IEnumerable<string> words = Words(start[prefix.Length..]).Where((_, place) => place != 1 || !prefix.Contains('@'))
+            .Select(WithoutEscapes).SelectMany(word => prefix.Contains(':') ? [word] : Expand(word, variables, files));
+        return new ServiceUnit(files, [.. words], variables) { EnvironmentFiles = environmentFiles };
     }
 
-    /// <returns>Null if the unit cannot be read, or loads no such credential.</returns>
-    public static UnitCredential? FindCredential(string unit, string name) =>
-        ListCredentials(unit).LastOrDefault(each => each.Name == name);
+    /// <summary>The characters before the program of an <c>ExecStart=</c> line.</summary>
+    public static string PrefixOf(string start) => start[..^start.TrimStart('-', '+', '!', ':', '@').Length];
 
-    /// <summary>It reads no environment file, because the service's own user may not.</summary>
-    /// <returns>None if the unit cannot be read.</returns>
-    public static IEnumerable<UnitCredential> ListCredentials(string unit)
-    {
-        try
-        {
-            // `etcd check` runs in a transient unit.
-            string? path = Find(unit, [.. Folders, "/run/systemd/transient"]);
-            Dictionary<string, List<string>> settings = path is null ? [] : ReadWithDropIns(path, Folders);
-            return UnitCredential.Parse(settings.GetValueOrDefault("LoadCredential", []), isEncrypted: false)
-                .Concat(UnitCredential.Parse(settings.GetValueOrDefault("LoadCredentialEncrypted", []), isEncrypted: true));
-        }
-        catch (Exception unreadable) when (unreadable is SettingsException or IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    /// <summary>The folders that systemd creates for one of the <see cref="FolderSettings"/>.</summary>
+    public static IEnumerable<string> FoldersOf(UnitFiles files, string setting) =>
+        files.Values(setting).SelectMany(Words).Select(name => $"{FolderSettings[setting]}/{name.Split(':')[0]}");
+
+    /// <summary>The variables in which systemd names those folders, such as <c>STATE_DIRECTORY</c>.</summary>
+    public static Dictionary<string, string> VariablesOfFolders(UnitFiles files) =>
+        FolderSettings.Keys.Where(setting => files.Values(setting).Any()).ToDictionary(
+            static setting => setting.Replace("Directory", "_Directory", StringComparison.Ordinal).ToUpperInvariant(),
+            setting => string.Join(':', FoldersOf(files, setting)));
+
+    /// <summary>The environment files that exist, and those that must. It does not read them.</summary>
+    /// <exception cref="SettingsException">Only systemd knows the path of one.</exception>
+    public static string[] FindEnvironmentFiles(UnitFiles files) => [.. Known(files, "EnvironmentFile").SelectMany(FindFiles)];
 
     /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>
     public static IEnumerable<string> Words(string line) =>
         Word().Matches(line).Select(static word => Quoted().Replace(word.Value, "${text}"));
+
+    private static IEnumerable<string> Known(UnitFiles files, string key) => files.Values(key).Select(value => !Placeholder.IsIn(value)
+        ? value
+        : throw new SettingsException($"only systemd knows what {Placeholder.FirstIn(value)} stands for in {key}= of {files.Name}"));
 
     /// <param name="setting">A path, whose last part may have wildcards. After a dash, it need not exist.</param>
     private static string[] FindFiles(string setting)
@@ -103,40 +104,20 @@ public sealed partial record ServiceUnit(
 
     /// <summary>A file in a folder that this user may not enter counts as there: skipping it would give other settings than the
     /// member's.</summary>
-    private static bool IsThere(string path) => File.Exists(path) || Foundation.Files.AccessProblem.FindForReading(path) is not null;
+    private static bool IsThere(string path) => File.Exists(path) || AccessProblem.FindForReading(path) is not null;
 
-    private static void ReadSettings(string path, Dictionary<string, List<string>> settings)
+    private static string WithoutEscapes(string word) =>
+        Escape().Replace(word, static escape => escape.Value[1] is '"' or '\'' or '\\' ? escape.Value[1..] : Placeholder.For(escape.Value));
+
+    private static IEnumerable<string> Expand(string word, Dictionary<string, string> variables, UnitFiles files)
     {
-        IEnumerable<string> lines = EnvironmentFile.ReadText(path).Split('\n', StringSplitOptions.TrimEntries)
-            .Where(static line => line is not ['#' or ';', ..]);
-        string section = "";
-        foreach (string line in string.Join('\n', lines).Replace("\\\n", " ", StringComparison.Ordinal).Split('\n'))
-        {
-            section = line is ['[', ..] ? line : section;
-            if (section != "[Service]" || line.Split('=', 2, StringSplitOptions.TrimEntries) is not [var key, var value])
-                continue;
-            // An empty value takes back the earlier ones.
-            settings[key] = value.Length == 0 ? [] : [.. settings.GetValueOrDefault(key, []), value];
-        }
+        string ValueOf(string name) => variables.GetValueOrDefault(name)
+            ?? (name == SystemdCredential.FolderVariable ? files.CredentialFolder
+                : s_ofSystemd.Contains(name) ? Placeholder.For($"${name}") : "");
+        return word is ['$', not ('{' or '$'), ..]
+            ? Words(ValueOf(word[1..]))
+            : [Variable().Replace(word, match => match.Value == "$$" ? "$" : ValueOf(match.Groups["name"].Value))];
     }
-
-    /// <summary>Replaces the specifiers that units of etcd use. Others stay as they are.</summary>
-    private static string Specify(string value, string path, string hostName) => Specifier().Replace(value, match => match.Value switch
-    {
-        "%H" => hostName,
-        "%l" => hostName.Split('.')[0],
-        "%n" => Path.GetFileName(path),
-        "%N" or "%p" => Path.GetFileNameWithoutExtension(path),
-        "%S" => "/var/lib",
-        "%E" => "/etc",
-        "%%" => "%",
-        _ => match.Value,
-    });
-
-    private static IEnumerable<string> Expand(string word, Dictionary<string, string> variables) =>
-        word is ['$', not '{', ..]
-            ? Words(variables.GetValueOrDefault(word[1..], ""))
-            : [Variable().Replace(word, match => variables.GetValueOrDefault(match.Groups["name"].Value, ""))];
 
     [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|\S)+""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Word();
@@ -144,20 +125,9 @@ public sealed partial record ServiceUnit(
     [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Quoted();
 
-    [GeneratedRegex("%.", RegexOptions.None, MatchMilliseconds)]
-    private static partial Regex Specifier();
+    [GeneratedRegex(@"\\.", RegexOptions.None, MatchMilliseconds)]
+    private static partial Regex Escape();
 
-    [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, MatchMilliseconds)]
+    [GeneratedRegex(@"\$\$|\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Variable();
-
-    private static Dictionary<string, List<string>> ReadWithDropIns(string path, IEnumerable<string> folders)
-    {
-        IEnumerable<string> dropIns = folders.Select(folder => Path.Combine(folder, Path.GetFileName(path) + ".d")).Where(Directory.Exists)
-            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
-            .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
-        Dictionary<string, List<string>> settings = [];
-        foreach (string file in dropIns.Prepend(path))
-            ReadSettings(file, settings);
-        return settings;
-    }
 }

@@ -13,7 +13,7 @@ internal static class ShellCommand
     {
         if (command is not [var shell, "-c" or "-ec", var script] || Path.GetFileName(shell) is not ("sh" or "bash" or "dash"))
             return null;
-        string[] words = [.. ServiceUnit.Words(script.Replace("\\\"", "\"", StringComparison.Ordinal))
+        string[] words = [.. ServiceUnit.Words(script)
             .SkipWhile(static word => word == "exec" || word.StartsWith("GOMAXPROCS=", StringComparison.Ordinal))];
         return words is [var program, ..] && !program.Contains('=', StringComparison.Ordinal)
             && !words.Any(static word => word.AsSpan().ContainsAny(s_syntax)) ? words : null;

@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using System.Buffers.Binary;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
@@ -7,77 +6,69 @@ namespace Etcd.Settings;
 /// <summary>The file from which systemd loads one of a unit's credentials.</summary>
 public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
 {
-    /// <summary>The ids with which an encrypted credential begins, by what decrypts it.</summary>
+    /// <summary>The start of the name of the unit in which <c>etcd check</c> tries the service's credentials.</summary>
+    public const string TrialPrefix = "etcd-check-";
+
+    /// <summary>The ids with which an encrypted credential begins, by what decrypts it. Two more kinds also need a signed kernel.</summary>
     private const string TpmId = "0c7cc07b117645919c4b0bea08bc20fe", HostAndTpmId = "93a894094874449090caf2fc93cab553",
+        SignedTpmId = "faf7eb9341e3412ca1a436f95a29362f", SignedHostAndTpmId = "af4950a849134eb1a73846304ff30c05",
         HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
 
-    /// <summary>Those of the unit that runs this process. systemd names their folder after it.</summary>
-    public static IEnumerable<UnitCredential> ListOwn() =>
-        Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable) is [_, ..] folder
-            ? ServiceUnit.ListCredentials(System.IO.Path.GetFileName(folder))
-            : [];
+    /// <summary>The header is the id, four sizes of 32 bits, the nonce padded to 8 bytes, and for a TPM the mask of its registers.</summary>
+    private const int IdBytes = 16, NonceSizeOffset = 24, NonceOffset = 32;
 
-    /// <returns>Null if the unit of this process has none of that name.</returns>
-    public static UnitCredential? FindOwn(string name) => ListOwn().LastOrDefault(each => each.Name == name);
+    /// <summary>The firmware, the boot loader and the kernel measure themselves into the first 16 registers (PCRs) of a TPM.</summary>
+    private const int BootRegisters = 16;
+
+    /// <returns>Null if the unit that runs this process has none of that name. systemd names their folder after the unit.</returns>
+    public static UnitCredential? FindOwn(string name) =>
+        Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable) is [_, ..] folder
+            ? Find(System.IO.Path.GetFileName(folder), name)
+            : null;
+
+    /// <returns>Null if the unit cannot be read, or loads no such credential.</returns>
+    public static UnitCredential? Find(string unit, string name) =>
+        UnitFiles.TryOpen(unit)?.Credentials.FirstOrDefault(each => each.Name == name);
+
+    /// <summary>The step that gives a credential of this member another secret.</summary>
+    public static string HowToChange(string name) => FindUnmanaged(name) is { } path
+        ? $"replace {path}, and keep a copy of it"
+        : AsRoot($"etcd secret set {name} -", "secret");
+
+    /// <summary>The step that adds an encryption key to a credential of this member.</summary>
+    public static string HowToAddKey(string name) => FindUnmanaged(name) is { } path
+        ? $"put both keys into {path}, each on a line of its own"
+        : AsRoot($"etcd secret add {name} -", "key");
 
     /// <summary>Whether only this machine's TPM decrypts it; null if the file is unreadable or of an unknown kind.</summary>
-    public bool? NeedsTpm()
-    {
-        try
-        {
-            return !IsEncrypted ? false : Convert.ToHexStringLower([.. Convert.FromBase64String(File.ReadAllText(Path)).Take(16)]) switch
-            {
-                TpmId or HostAndTpmId => true,
-                HostId => false,
-                _ => null,
-            };
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException)
-        {
-            return null;
-        }
-    }
+    public bool? NeedsTpm() => !IsEncrypted ? false : NeedsTpm(ReadBytes());
 
-    /// <summary>The step that gives it another content. The secret of an encrypted one is in no file meanwhile.</summary>
-    public string HowToChange() => !IsEncrypted ? $"replace {Path}"
-        : "run this as root, with the secret as its input (a pipe, or paste it and press Ctrl-D): systemd-creds encrypt "
-            + $"--with-key={(NeedsTpm() == false ? "host" : "host+tpm2")} --name={Name} - {Path} && chmod 644 {Path}";
+    /// <summary>The registers that it is bound to and that an update of the firmware, of Secure Boot or of the kernel changes.</summary>
+    public int[] FindBootRegisters()
+    {
+        byte[] bytes = IsEncrypted ? ReadBytes() : [];
+        if (NeedsTpm(bytes) != true || bytes.Length < NonceOffset)
+            return [];
+        long maskOffset = (NonceOffset + BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(NonceSizeOffset)) + 7L) & ~7L;
+        return maskOffset + sizeof(ushort) > bytes.Length ? [] :
+            [.. Enumerable.Range(0, BootRegisters).Where(register => (bytes[maskOffset + (register / 8)] >> (register % 8) & 1) == 1)];
+    }
 
     /// <summary>Needs root.</summary>
-    /// <exception cref="SettingsException">systemd cannot decrypt it.</exception>
-    public byte[] Decrypt()
-    {
-        try
-        {
-            return RunTool([], "decrypt", Path, "-");
-        }
-        catch (SettingsException failure)
-        {
-            throw new SettingsException($"cannot decrypt {Path}: {failure.Message}", failure);
-        }
-    }
+    /// <exception cref="SettingsException">It is missing, or systemd cannot decrypt it.</exception>
+    public byte[] Decrypt() => CredentialTool.Decrypt(this);
 
-    /// <summary>Whether this machine can decrypt it, and it has that content.</summary>
-    public bool Holds(byte[] plain)
+    /// <returns>Null if this machine cannot decrypt it.</returns>
+    public byte[]? TryDecrypt()
     {
         try
         {
-            return File.Exists(Path) && Decrypt().AsSpan().SequenceEqual(plain);
+            return Decrypt();
         }
         catch (SettingsException)
         {
-            return false;
+            return null;
         }
-    }
-
-    /// <summary>Makes the content of an encrypted credential that needs both the TPM and root's rights on this machine.</summary>
-    /// <exception cref="SettingsException">The machine has no usable TPM.</exception>
-    public byte[] BindToTpm(byte[] plain)
-    {
-        byte[] bound = RunTool(plain, "encrypt", "--with-key=host+tpm2", "-", "-");
-        // Encryption can succeed where decryption does not.
-        RunTool(bound, "decrypt", "-", "-");
-        return bound;
     }
 
     /// <summary>Reads the values of <c>LoadCredential=</c> or <c>LoadCredentialEncrypted=</c>.</summary>
@@ -87,29 +78,32 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
         let store = isEncrypted ? "/etc/credstore.encrypted" : "/etc/credstore"
         select new UnitCredential(parts[0], System.IO.Path.Combine(store, parts[^1]), isEncrypted);
 
-    private byte[] RunTool(byte[] input, params string[] arguments)
+    private static string AsRoot(string command, string what) => $"run `{command}` as root, and paste or pipe the {what} into it";
+
+    /// <summary>The file of a credential that <c>etcd secret</c> does not change: a plain one, or one of another unit.</summary>
+    private static string? FindUnmanaged(string name)
     {
-        var start = new ProcessStartInfo("systemd-creds", [$"--name={Name}", .. arguments])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
+        bool isTrial = Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable)?.Contains(TrialPrefix, StringComparison.Ordinal) == true;
+        UnitCredential? own = isTrial ? null : FindOwn(name), usual = Find(ServerLaunch.UsualUnit, name);
+        return own is not null && own != usual ? own.Path : usual is { IsEncrypted: false } ? usual.Path : null;
+    }
+
+    private static bool? NeedsTpm(byte[] bytes) => Convert.ToHexStringLower([.. bytes.Take(IdBytes)]) switch
+    {
+        TpmId or HostAndTpmId or SignedTpmId or SignedHostAndTpmId => true,
+        HostId => false,
+        _ => null,
+    };
+
+    private byte[] ReadBytes()
+    {
         try
         {
-            using Process tool = Process.Start(start)!;
-            using var output = new MemoryStream();
-            tool.StandardInput.BaseStream.Write(input);
-            tool.StandardInput.Close();
-            tool.StandardOutput.BaseStream.CopyTo(output);
-            string error = tool.StandardError.ReadToEnd().Trim().ReplaceLineEndings("; ");
-            tool.WaitForExit();
-            return tool.ExitCode == 0 ? output.ToArray() : throw new SettingsException($"systemd-creds {arguments[0]}: {error}");
+            return Convert.FromBase64String(File.ReadAllText(Path));
         }
-        catch (Exception failure) when (failure is Win32Exception or IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException)
         {
-            throw new SettingsException($"cannot run systemd-creds, which comes with systemd 250 and later: {failure.Message}");
+            return [];
         }
     }
 }

@@ -7,12 +7,11 @@ public sealed class UnitSandbox
 
     private readonly string[] _hidden, _bound, _readOnly, _writable;
 
-    /// <param name="valuesOf">Returns all values of a setting of the unit.</param>
-    internal UnitSandbox(Func<string, IEnumerable<string>> valuesOf)
+    internal UnitSandbox(UnitFiles files)
     {
-        string ModeOf(string key) => valuesOf(key).LastOrDefault("no") is var mode && mode is "true" or "on" or "1" ? "yes" : mode;
+        string ModeOf(string key) => files.Values(key).LastOrDefault("no") is var mode && mode is "true" or "on" or "1" ? "yes" : mode;
         // A bind mount is SOURCE[:TARGET[:OPTIONS]].
-        string[] PathsOf(params string[] keys) => [.. keys.SelectMany(valuesOf).SelectMany(ServiceUnit.Words)
+        string[] PathsOf(params string[] keys) => [.. keys.SelectMany(key => files.Values(key)).SelectMany(ServiceUnit.Words)
             .Select(static one => one.TrimStart('-', '+').Split(':').Take(2).Last())];
 
         string[] temporary = ModeOf("PrivateTmp") is "yes" or "disconnected" ? ["/tmp", "/var/tmp"] : [];
@@ -29,19 +28,9 @@ public sealed class UnitSandbox
         _writable =
         [
             "/dev", "/proc", .. PathsOf("ReadWritePaths", "ReadWriteDirectories", "BindPaths"),
-            .. OwnFolders.SelectMany(kind => PathsOf(kind.Key).Select(name => $"{kind.Value}/{name}")),
+            .. ServiceUnit.FolderSettings.Keys.SelectMany(setting => ServiceUnit.FoldersOf(files, setting)),
         ];
     }
-
-    /// <summary>The settings that make systemd create a folder for the unit, and where.</summary>
-    internal static IReadOnlyDictionary<string, string> OwnFolders { get; } = new Dictionary<string, string>
-    {
-        ["StateDirectory"] = "/var/lib",
-        ["LogsDirectory"] = "/var/log",
-        ["CacheDirectory"] = "/var/cache",
-        ["RuntimeDirectory"] = "/run",
-        ["ConfigurationDirectory"] = "/etc",
-    };
 
     /// <param name="path">Absolute.</param>
     public bool Hides(string path) => LongestAbove(path, _hidden) > LongestAbove(path, _bound);

@@ -34,6 +34,11 @@ public sealed class PlatformTests
     public void TheSystemsName_OutsideTheSeam_IsAskedOnlyForItsCryptography() => Assert.Equal(
         ["src/Etcd.Cryptography/SystemCryptography.cs"], Sources(@"\bOperatingSystem\.Is|\bIsOSPlatform\b").Where(IsOutside));
 
+    /// <summary>Any other way to start a program searches the working directory.</summary>
+    [Fact]
+    public void Programs_AreStartedInOneWay() => Assert.Empty(Sources(
+        @"new ProcessStartInfo\b|ProcessStartInfo \w+ = new\b|new Process\b|Process\.Start\((?!start\)|Programs\.Prepare\()").Where(IsOutside));
+
     /// <summary>The analyzer CA1416 then rejects a caller that may run on another system.</summary>
     [Fact]
     public void Imports_NameTheirPlatforms()

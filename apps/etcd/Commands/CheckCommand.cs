@@ -11,28 +11,35 @@ namespace Etcd.App.Commands;
 /// <summary><c>etcd check</c>, which <c>init</c> and <c>join</c> run before they say "Start it".</summary>
 internal static class CheckCommand
 {
+    private const string Unit = "unit";
+
     public static Command<CommandRun> Create() => new Command<CommandRun>
     {
-        Use = "check [--config-file FILE | -- [SERVER FLAGS]]",
+        Use = "check [--config-file FILE | --unit NAME | -- [SERVER FLAGS]]",
         Short = """
-            Tries a member's encryption key, its archive, the files that its settings name, and its ports unless it is running.
-            Without arguments it takes the settings and the user of etcd.service. After -- it takes flags and ETCD_* variables as
-            the server does. It creates and deletes one object in the archive; only `etcdctl archive status` can tell whether that
-            archive is this cluster's. Exit code 1 if something fails. Warnings, such as for a misspelt setting, do not change it.
+            Says whether a member would start: it tries its encryption key, the files that its settings name, its ports and its archive.
+            Without arguments, systemd runs it as it runs etcd.service, and it warns of what a reboot would break. The running member
+            reports that verdict to `etcdctl member ok-to-stop`. After -- it takes flags and ETCD_* variables as the server does.
+            It creates and deletes one object in the archive; only `etcdctl archive status` can tell whether that archive is this
+            cluster's. Exit code 1 if something fails. Warnings, such as for a misspelt setting, do not change it.
             """,
         Run = RunAsync,
-    }.With(Flag.Text(MemberSettings.ConfigFile, "", "check the member of this file"));
+    }.With(
+        Flag.Text(MemberSettings.ConfigFile, "", "check the member of this file"),
+        Flag.Text(Unit, ServerLaunch.UsualUnit, "check the member of this systemd unit"));
 
     /// <param name="configFile">Empty for the service.</param>
-    public static Task<CheckReport> CheckAsync(CommandRun run, string configFile) =>
-        configFile.Length > 0 ? CheckHereAsync(run, ["--config-file", configFile]) : CheckServiceAsync(run.Interrupted);
+    public static Task<CheckReport> CheckAsync(CommandRun run, string configFile, string unit = ServerLaunch.UsualUnit) =>
+        configFile.Length > 0 ? CheckHereAsync(run, ["--config-file", configFile]) : CheckServiceAsync(unit, run.Interrupted);
 
     private static async Task RunAsync(CommandRun run)
     {
-        run.RejectEmpty(MemberSettings.ConfigFile);
+        run.RejectEmpty(MemberSettings.ConfigFile, Unit);
+        if (run.Flags.IsChanged(Unit) && (run.Flags.IsChanged(MemberSettings.ConfigFile) || run.Arguments.Count > 0))
+            throw new UsageException("--unit cannot be used with --config-file or the server's flags");
         CheckReport report = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
             ? CheckHereAsync(run, run.Arguments)
-            : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
+            : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile), run.Flags.Text(Unit)));
         string verdict =
             $"Found no {(report.WarningLines.Length > 0 ? "other " : "")}problem with its key, files, ports or access to the archive";
         if (!run.WritesJson)
@@ -59,7 +66,7 @@ internal static class CheckCommand
         return await StartCheck.RunAsync(parsed.Options, report, run.Interrupted);
     }
 
-    private static async Task<CheckReport> CheckServiceAsync(CancellationToken cancellationToken)
+    private static async Task<CheckReport> CheckServiceAsync(string unit, CancellationToken cancellationToken)
     {
         if (PackagedService.WhyImpossible is { } reason)
         {
@@ -68,8 +75,7 @@ internal static class CheckCommand
         }
         try
         {
-            ServerLaunch service = FindService(out string[] doubts);
-            return UnitCheck.AddFindings(await ServiceTrial.RunAsync(service, cancellationToken), service).WithWarnings(doubts);
+            return await CheckUnitAsync(unit, cancellationToken);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {
@@ -82,18 +88,18 @@ internal static class CheckCommand
     }
 
     /// <summary>For a unit that starts a script or a container, the settings that <c>init</c> or <c>join</c> wrote stand in.</summary>
-    private static ServerLaunch FindService(out string[] doubts)
+    private static async Task<CheckReport> CheckUnitAsync(string unit, CancellationToken cancellationToken)
     {
         const string Settings = $"{PackagedService.Folder}/etcd.conf";
         try
         {
-            doubts = [];
-            return ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+            return await ServiceCheck.RunAndRecordAsync(unit, cancellationToken);
         }
-        catch (SettingsException unknown) when (unknown.StartsOtherProgram && Environment.IsPrivilegedProcess && File.Exists(Settings))
+        catch (SettingsException unknown)
+            when (unknown.StartsOtherProgram && unit == ServerLaunch.UsualUnit && Environment.IsPrivilegedProcess && File.Exists(Settings))
         {
-            doubts = [$"{unknown.Message}; only {Settings} was checked, as root. Make sure that etcd gets the variables in that file"];
-            return ServerLaunch.FromEnvironmentFile(Settings);
+            return (await ServiceCheck.RunAsync(ServerLaunch.FromEnvironmentFile(Settings), cancellationToken)).WithWarnings(
+                [$"{unknown.Message}; only {Settings} was checked, as root. Make sure that etcd gets the variables in that file"]);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Etcd.App.Commands.Secrets;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Encryption;

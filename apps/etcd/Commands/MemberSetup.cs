@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.App.Commands.Secrets;
 using Etcd.Cli;
 using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration.FlagTables;
@@ -84,20 +85,25 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     {
         if (Folder.IsPackaged)
             PackagedService.Check(Folder);
-        string path = Path.Combine(Folder.Root, ".setup.lock");
+        return Lock(Folder.Root);
+    }
+
+    /// <inheritdoc cref="Lock()"/>
+    public static FileStream Lock(string folder)
+    {
+        string path = Path.Combine(folder, ".setup.lock");
         try
         {
-            Directory.CreateDirectory(Folder.Root);
+            Directory.CreateDirectory(folder);
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
         }
         catch (IOException) when (File.Exists(path))
         {
-            throw new JoinException($"another etcd init or etcd join is writing to {Folder.Root}", "wait for it, or choose another --dir");
+            throw new JoinException($"another etcd init, join or secret is writing to {folder}", "wait for it, or choose another --dir");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new JoinException(
-                $"cannot write to {Folder.Root}: {InputFile.Reason(error)}", "choose a --dir that this user can write");
+            throw new JoinException($"cannot write to {folder}: {InputFile.Reason(error)}", "choose a --dir that this user can write");
         }
     }
 

@@ -3,8 +3,8 @@ using System.Diagnostics;
 using System.Text;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Platform;
+using Etcd.Hosting.Restarting;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
@@ -99,15 +99,17 @@ internal static class PackagedService
     /// <exception cref="JoinException">A command has failed.</exception>
     public static void Stop() => Run("systemctl stop etcd");
 
+    /// <exception cref="JoinException">systemd has not read the changed unit.</exception>
+    public static void Reload() => Run("systemctl daemon-reload");
+
     /// <summary>Lets the service, whose /etc is read-only, renew its certificates and write its audit log.</summary>
     /// <exception cref="JoinException">A command has failed.</exception>
     public static void Install(MemberFolder folder)
     {
-        ClusterSetup.CreateFolder(DropIns);
         // In the form that check-data looks for.
         string paths = string.Concat(folder.ManagedFolders.Select(static path => $"ReadWritePaths=\"-{path}\"\n"));
         string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
-        AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+        PublicFile.Write(DropIn, text);
         string data = Path.Combine(folder.DataDirectory, "member");
         string log = folder.WalDirectory.Length > 0 ? Quote(folder.WalDirectory) : "";
         ServiceUnit? unit = ServerLaunch.TryFromUsualUnit()?.Unit;
@@ -133,21 +135,20 @@ internal static class PackagedService
 
     private static string Run(string script)
     {
-        var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec 2>&1\n{script}"])
-        {
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        };
-        // The script calls the etcdctl beside this program, and must not reach the cluster that the operator's shell is set up for.
+        // The script must not reach the cluster that the operator's shell is set up for, nor depend on its working directory.
+        ProcessStartInfo start = Programs.Prepare("/bin/sh", "-c", $"exec 2>&1\n{script}");
+        start.WorkingDirectory = "/";
         start.Environment.Clear();
-        start.Environment["PATH"] =
-            $"{Path.GetDirectoryName(Environment.ProcessPath)}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/usr/bin:/sbin:/bin";
+        IEnumerable<string> folders = [.. Programs.Folders, "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+        // The folder of our own tools comes last, because it may be one like /tmp.
+        string[] own = Path.GetDirectoryName(Programs.OfThisPackage("etcdctl")) is [_, ..] folder ? [folder] : [];
+        start.Environment["PATH"] = string.Join(':', folders.Concat(own));
         try
         {
-            using Process shell = Process.Start(start)!;
-            string output = shell.StandardOutput.ReadToEnd();
-            shell.WaitForExit();
-            return shell.ExitCode == 0 ? output : throw Failed(output.Trim().Replace("prepare.sh: ", "", StringComparison.Ordinal));
+            ProgramResult shell = Programs.Run(start);
+            return shell.ExitCode == 0
+                ? Encoding.UTF8.GetString(shell.Output)
+                : throw Failed(shell.Text.Replace("prepare.sh: ", "", StringComparison.Ordinal));
         }
         catch (Win32Exception failure)
         {

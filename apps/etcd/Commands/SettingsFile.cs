@@ -31,6 +31,9 @@ internal sealed class SettingsFile
 
     public string Path { get; }
 
+    /// <summary>With the changes so far.</summary>
+    public string Text => _text;
+
     public IReadOnlyDictionary<string, string> Values { get; private set; }
 
     public bool Has(string name, string value) => Values.TryGetValue(name, out string? own) && ToYaml(name, own) == ToYaml(name, value);
@@ -60,6 +63,10 @@ internal sealed class SettingsFile
         // The location of a key may contain a PIN.
         _gainsSecret |= name == SharedSettings.Key || (isVariable && !ServiceVariables.Addresses.Contains(name));
     }
+
+    /// <summary>Removes the comments that have a value of this secret variable, such as the line that <see cref="Set"/> has replaced.</summary>
+    public void EraseCommentedSecret(string name) => _text = string.Join(
+        '\n', _text.Split('\n').Where(line => !(line.TrimStart().StartsWith('#') && ServiceVariables.FindSecretsIn(line).Contains(name))));
 
     public void Save()
     {

@@ -1,5 +1,6 @@
 using Etcd.App.Commands.Adopting;
 using Etcd.App.Commands.Rehearsing;
+using Etcd.App.Commands.Secrets;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cryptography;
@@ -12,7 +13,7 @@ using Etcd.Settings;
 
 namespace Etcd.App.Commands;
 
-/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c>, <c>check</c> and <c>rehearse</c>, and gives each failure its fix.</summary>
+/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c>, <c>check</c>, <c>secret</c> and <c>rehearse</c>, and explains failures.</summary>
 internal static class SetupCommand
 {
     /// <param name="arguments">From the command's name on.</param>
@@ -26,6 +27,7 @@ internal static class SetupCommand
             "join" => JoinCommand.Create(),
             "adopt" => AdoptCommand.Create(),
             "rehearse" => RehearseCommand.Create(),
+            "secret" => SecretCommand.Create(),
             _ => CheckCommand.Create(),
         };
         new Command<CommandRun> { Use = "etcd", Short = "", IsOwn = true }
@@ -35,7 +37,7 @@ internal static class SetupCommand
         {
             run.Flags.Parse([.. arguments.Skip(1)]);
             run.RequireSimpleOrJson();
-            if (!Os.IsLinux && arguments[0] is "adopt" or "rehearse")
+            if (!Os.IsLinux && arguments[0] is "adopt" or "rehearse" or "secret")
                 throw new BootException($"{command.Path} works only on Linux", "run it on the member's machine");
             if (!OpenSslLibrary.IsPresent)
                 throw new BootException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);

@@ -12,6 +12,9 @@ internal sealed class AesKey(byte[] secret) : IFileKey
 
     public string Name => "aes256:" + Convert.ToHexStringLower(Derive("etcd 1 key name"u8).AsSpan(0, 8));
 
+    /// <summary>The key itself, as a line of a key file.</summary>
+    public string Hex => Convert.ToHexStringLower(secret);
+
     public byte[] Wrap(byte[] dataKey)
     {
         byte[] wrapped = [.. SecureRandom.GetBytes(NonceBytes), .. new byte[dataKey.Length + TagBytes]];

@@ -16,14 +16,15 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
 
     public string Path => path;
 
+    /// <summary>The content, if the caller has read it already.</summary>
+    public byte[] Content { init => _piped = value; }
+
     /// <summary>The name of the credential of systemd that this file is a passing copy of.</summary>
     public string? Credential { get; init; }
 
     /// <returns>Null for an ordinary file.</returns>
-    public string? HowToCorrectCredential() => Credential is null ? null
-        : UnitCredential.FindOwn(Credential) is { } source
-            ? $"it comes from {source.Path}; keep a copy of that file. To put the right key there, {source.HowToChange()}"
-            : $"it is the unit's credential {Credential}; put the right key into the file that `systemctl cat etcd` names for it";
+    public string? HowToCorrectCredential() =>
+        Credential is null ? null : $"to add the right key and keep the present key, {UnitCredential.HowToAddKey(Credential)}";
 
     public byte[] Read()
     {

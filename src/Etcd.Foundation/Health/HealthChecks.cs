@@ -27,9 +27,12 @@ public sealed class HealthChecks
         }
     }
 
+    /// <summary>Changes what a check reports, for a caller that knows more than the check's feature. One caller, at the start.</summary>
+    public Func<string, HealthProblem, HealthProblem> Revise { get; set; } = static (_, problem) => problem;
+
     /// <summary>Runs every check.</summary>
-    public IReadOnlyList<HealthResult> Run() =>
-        [.. Volatile.Read(ref _checks).Select(static check => new HealthResult(check.Name, check.Risk, ProblemsOf(check)))];
+    public IReadOnlyList<HealthResult> Run() => [.. Volatile.Read(ref _checks)
+        .Select(check => new HealthResult(check.Name, check.Risk, [.. ProblemsOf(check).Select(problem => Revise(check.Name, problem))]))];
 
     /// <summary>Has every check look again, for a reader who is about to act on the results. One that takes longer than
     /// <paramref name="patience"/> counts as not checked until it ends.</summary>

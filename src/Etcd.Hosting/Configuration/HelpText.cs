@@ -24,6 +24,9 @@ public static class HelpText
           etcd check [flags]
             Try the key, the archive and the ports of a member before its start.
 
+          etcd secret set|add|rebind ...
+            Bind or change a secret of the packaged service, after a proof that the member starts with it.
+
           etcd rehearse [flags]
             Beside a running member of Go's etcd: try this server on a copy of its data, and compare the results.
 

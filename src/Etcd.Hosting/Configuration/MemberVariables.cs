@@ -18,7 +18,7 @@ internal static class MemberVariables
         }
         catch (SettingsException failure)
         {
-            throw new BootException(failure.Message, "correct that as docs/secure/sealed-keys.md#the-tpm shows", cause: failure);
+            throw new BootException(failure.Message, "bind that secret with `etcd secret set NAME -`", cause: failure);
         }
     }
 

@@ -37,6 +37,10 @@ internal static class MemberFiles
     public static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
         .Where(part => part.StartsWith(prefix, StringComparison.Ordinal)).Select(part => part[prefix.Length..]);
 
+    /// <summary>The files of <c>--auth-token</c>.</summary>
+    public static IEnumerable<string> TokenKeys(ServerOptions options) =>
+        PathsIn(options.AuthToken, "priv-key=").Concat(PathsIn(options.AuthToken, "pub-key="));
+
     /// <summary>The files of the encryption key, and what opens a key in Vault or in a token.</summary>
     public static IEnumerable<string> KeySourceFiles(ServerOptions options) =>
     [

@@ -1,9 +1,7 @@
-using System.Text;
 using Etcd.Cli;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
-using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
+using Etcd.Hosting.Restarting;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -56,8 +54,8 @@ internal sealed class ExistingMember
 
     /// <summary>Lets the service write its certificates; null without a unit.</summary>
     public string? DropIn => _launch.Unit is not { Name: var name } ? null
-        : Path.GetDirectoryName(_launch.Origin) is { } folder && !ServiceUnit.Folders.Contains(folder) ? $"{folder}/{name}.d/adopted.conf"
-        : $"{ServiceUnit.Folders[0]}/{name}.d/adopted.conf";
+        : Path.GetDirectoryName(_launch.Origin) is { } folder && !UnitFiles.Folders.Contains(folder) ? $"{folder}/{name}.d/adopted.conf"
+        : $"{UnitFiles.AdminFolder}/{name}.d/adopted.conf";
 
     /// <summary>The kubelet restarts a pod as soon as its manifest changes, so that is left to the operator.</summary>
     public bool IsPod => _file is null && _launch.Unit is null;
@@ -90,8 +88,7 @@ internal sealed class ExistingMember
             IEnumerable<string> variables = _file is not null ? []
                 : settings.Select(static each => $"Environment=\"{FlagTable.Find(each.Key)!.Variable}={each.Value}\"\n");
             string text = $"[Service]\nReadWritePaths=\"-{folder}\"\n{string.Concat(variables)}";
-            ClusterSetup.CreateFolder(Path.GetDirectoryName(DropIn)!);
-            AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text.Replace("%", "%%", StringComparison.Ordinal)), AtomicFile.PublicMode);
+            PublicFile.Write(DropIn, text.Replace("%", "%%", StringComparison.Ordinal));
         }
         _file?.Save();
         return !IsPod ? Restart
@@ -108,7 +105,7 @@ internal sealed class ExistingMember
         _file?.Save();
         if (File.Exists(DropIn))
             File.Delete(DropIn);
-        if (_launch.Unit is not null && ServerLaunch.FromUnit(_launch.Origin).ReadSettings(static _ => { })[flags[0]] is not null)
+        if (_launch.Unit is not null && Reread(_launch.Unit).ReadSettings(static _ => { })[flags[0]] is not null)
         {
             throw new BootException(
                 $"{_launch.Unit.Name} still sets {flags[0]}, in a place that etcd adopt has not written",
@@ -134,6 +131,10 @@ internal sealed class ExistingMember
     private string Restart => _launch.Unit is { Name: var name }
         ? $"Restart it:\n  systemctl daemon-reload && systemctl restart {Path.GetFileNameWithoutExtension(name)}"
         : "Restart it.";
+
+    /// <summary>An instance has no file of its own, so an installed unit is found by its name.</summary>
+    private static ServerLaunch Reread(ServiceUnit unit) =>
+        ServerLaunch.FromUnit(unit.Files.Instance.Length > 0 && UnitFiles.TryOpen(unit.Name) is not null ? unit.Name : unit.Files.Paths[0]);
 
     /// <summary>The one that has the setting, though a later one may have been added since; or else the one that wins.</summary>
     private static SettingsFile? FindFileOf(ServiceUnit? unit)

@@ -51,7 +51,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
     {
         if (check.IsReady)
             _report.Add("settings", Outcome.Ok, $"this server accepts the settings and files of {member.Origin}");
-        foreach (BootException problem in check.Problems)
+        foreach (CheckProblem problem in check.Problems)
             _report.Add("settings", Outcome.Failed, problem.Message, problem.Cure);
         foreach (string warning in check.Warnings.Where(each => !member.ObsoleteCaVariables.Contains(each.Split(' ')[0])))
             _report.Add("settings", Outcome.Warning, warning);

@@ -66,14 +66,16 @@ internal sealed class RunningMember
     /// <inheritdoc cref="RunningLog.Open"/>
     public RunningLog? OpenLog(ulong after) => RunningLog.Open(RealFileSystem.Instance, LogDirectory, after);
 
-    /// <summary>Does what <c>etcd check</c> does.</summary>
+    /// <summary>Does what <c>etcd check</c> does, and compares the settings with those of the running member.</summary>
     public async Task<CheckReport> CheckAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return _launch.Unit is null
-                ? await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken)
-                : UnitCheck.AddFindings(await ServiceTrial.RunAsync(_launch, cancellationToken), _launch);
+            if (_launch.Unit is null)
+                return await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken);
+            string[] changes = ProcessId is { } id ? SettingsDrift.FindChanges(Options, new RunningProcess(id)) : [];
+            return (await ServiceCheck.RunAsync(_launch, cancellationToken)).WithProblems(SettingsDrift.FindUnreadFiles(_launch))
+                .WithWarnings(changes is [] ? [] : [$"its next start has other values than the running member for {string.Join(", ", changes)}"]);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {
@@ -90,7 +92,20 @@ internal sealed class RunningMember
         if (!hasDash && run.Arguments.Count > 0)
             throw new UsageException("etcd rehearse takes only flags; name a snapshot with --snapshot");
         ServerLaunch launch =
-            hasDash && !LaunchFlags.AreGiven(run) ? new("the command line", [], run.Terminal.Environment) : LaunchFlags.Find(run);
+            hasDash && !LaunchFlags.AreGiven(run) ? new("the command line", [], run.Terminal.Environment) : FindNamed(run);
         return launch with { Arguments = [.. launch.Arguments, .. run.Arguments] };
+    }
+
+    /// <summary>If a script starts the server, only the running process has its settings.</summary>
+    private static ServerLaunch FindNamed(CommandRun run)
+    {
+        try
+        {
+            return LaunchFlags.Find(run);
+        }
+        catch (SettingsException unknown) when (unknown.StartsOtherProgram && MemberProcess.FindIn(LaunchFlags.UnitOf(run)) is { } member)
+        {
+            return ServerLaunch.FromProcess(member);
+        }
     }
 }

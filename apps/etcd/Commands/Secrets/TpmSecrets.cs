@@ -4,13 +4,11 @@ using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
-using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Restoring;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
-namespace Etcd.App.Commands;
+namespace Etcd.App.Commands.Secrets;
 
 /// <summary>The part of <c>etcd init</c> and <c>join</c> that <c>--tpm</c> adds: the key file and the secrets of the shell become
 /// credentials of the service, which only this machine's TPM decrypts.</summary>
@@ -19,7 +17,7 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
 {
     public const string FlagName = "tpm", KeySource = $"{Scheme}%d/{KeyName}";
 
-    private const string Scheme = "file:", KeyName = "encryption-key";
+    private const string Scheme = "file:", KeyName = CredentialFiles.KeyName;
 
     private readonly Dictionary<UnitCredential, byte[]> _unsaved = [];
 
@@ -57,11 +55,11 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
     {
         if (keyFile is null)
         {
-            Encrypt(CredentialOf(KeyName), "trial"u8.ToArray());
+            Encrypt(KeyName, "trial"u8.ToArray());
             return;
         }
         Bind(KeyName, KeySources.ReadDailyKeyFile(keyFile));
-        WarnIfOnDisk(keyFile);
+        WarnIfOnDisk(keyFile, run);
     }
 
     public void BindVariable(string name, string value)
@@ -69,7 +67,7 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
         bool isFile = !ServiceVariables.IsSecret(name);
         Bind(name, Encoding.UTF8.GetBytes(isFile ? EnvironmentFile.ReadText(value) : value));
         if (isFile)
-            WarnIfOnDisk(value);
+            WarnIfOnDisk(value, run);
     }
 
     /// <summary>Stores the credentials, and adds them to the unit.</summary>
@@ -77,54 +75,27 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
     {
         foreach ((UnitCredential credential, byte[] bound) in _unsaved)
         {
-            bool isKey = credential.Name == KeyName;
-            // It may be the last copy of an earlier member's key.
-            if (isKey && File.Exists(credential.Path) && !File.ReadAllBytes(credential.Path).AsSpan().SequenceEqual(bound))
-                File.Copy(credential.Path, $"{credential.Path}.old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss.fff}");
-            WritePublic(credential.Path, bound);
-            ClusterSetup.CreateFolder(PackagedService.DropIns);
-            string text = $"[Service]\nLoadCredentialEncrypted={credential.Name}:{credential.Path}\n";
-            WritePublic($"{PackagedService.DropIns}/{(isKey ? "key" : credential.Name)}.conf", Encoding.UTF8.GetBytes(text));
+            CredentialFiles.Save(credential, bound, keepsOld: credential.Name == KeyName);
             run.Note($"note: {credential.Path} works only with this machine's TPM. Keep its secret elsewhere, for joins and restores");
         }
         _unsaved.Clear();
     }
 
-    private static UnitCredential CredentialOf(string name) => new(name, $"{PackagedService.Folder}/{name}.cred", IsEncrypted: true);
-
-    private static byte[] Encrypt(UnitCredential credential, byte[] plain)
-    {
-        try
-        {
-            return credential.BindToTpm(plain);
-        }
-        catch (SettingsException failure)
-        {
-            throw new BootException(
-                $"cannot bind the key to a TPM: {failure.Message}",
-                "see whether the machine has one: systemd-creds --tpm2-device=list. Without one, keep the key in Vault or in a token");
-        }
-    }
-
-    /// <summary>Ignores root's umask, because the member reads these files to tell doctor what is bound.</summary>
-    private static void WritePublic(string path, byte[] content)
-    {
-        AtomicFile.Write(path, content, AtomicFile.PublicMode);
-        if (Os.IsUnix)
-            File.SetUnixFileMode(path, AtomicFile.PublicMode);
-    }
-
-    private void Bind(string name, byte[] plain)
-    {
-        UnitCredential credential = CredentialOf(name);
-        bool isBound = credential.NeedsTpm() == true && credential.Holds(plain);
-        _unsaved[credential] = isBound ? File.ReadAllBytes(credential.Path) : Encrypt(credential, plain);
-        ServiceCredentials.Offer(name, plain);
-    }
-
-    private void WarnIfOnDisk(string path)
+    public static void WarnIfOnDisk(string path, CommandRun run)
     {
         if (!MemoryFiles.Has(path))
             run.Note($"warning: {path} is on a disk, where a thief can find it even after its deletion; use a file in /run or a pipe");
+    }
+
+    private static byte[] Encrypt(string name, byte[] secret) =>
+        CredentialFiles.Encrypt(name, secret, usesTpm: true, withoutTpm: "keep the key in Vault or in a token");
+
+    private void Bind(string name, byte[] plain)
+    {
+        UnitCredential credential = CredentialFiles.New(name);
+        bool isBound = credential.NeedsTpm() == true && credential.FindBootRegisters() is []
+            && credential.TryDecrypt()?.AsSpan().SequenceEqual(plain) == true;
+        _unsaved[credential] = isBound ? File.ReadAllBytes(credential.Path) : Encrypt(name, plain);
+        ServiceCredentials.Offer(name, plain);
     }
 }

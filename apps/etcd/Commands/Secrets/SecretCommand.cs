@@ -1,0 +1,125 @@
+using System.ComponentModel;
+using System.Text.Json;
+using Etcd.Cli;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
+using Etcd.Pki.Files;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+
+namespace Etcd.App.Commands.Secrets;
+
+/// <summary><c>etcd secret</c>, which changes the credentials of the packaged service (docs/secure/sealed-keys.md#change-a-secret).</summary>
+internal static class SecretCommand
+{
+    private const string Only = "only", Restart = "restart";
+    private const int MostBytes = 64 * 1024;
+
+    public static Command<CommandRun> Create() => new Command<CommandRun>
+    {
+        Use = "secret set NAME FILE [NAME FILE]... | add NAME FILE | rebind [flags]",
+        Short = """
+            Binds a secret of etcd.service to this machine's TPM. It first proves that the member would start with the result, and
+            otherwise changes nothing. FILE may be - for standard input.
+              set     NAME is encryption-key, key-password, a variable such as VAULT_TOKEN, or a name for %d/NAME in a setting.
+                      A new encryption key comes first and encrypts; the present keys stay after it.
+              add     puts an encryption key after the present ones, where it only decrypts.
+              rebind  binds the present secrets again, if an update of Secure Boot would lock them or they no longer open.
+            """,
+        Run = RunAsync,
+    }.With(
+        Flag.Bool(Restart, value: false, "then restart the member, if `etcdctl member ok-to-stop` allows it"),
+        Flag.Bool(Only, value: false, "with set, drop the other encryption keys; backups that were made with them need them"),
+        Flag.Bool(TpmSecrets.FlagName, value: true, "use the TPM; without it, a thief of the disk can read the secret"));
+
+    private static async Task RunAsync(CommandRun run)
+    {
+        string verb = run.Arguments.ToArray() switch
+        {
+            ["set", _, _, .. var more] when more.Length % 2 == 0 => "set",
+            ["add", _, _] => "add",
+            ["rebind"] => "rebind",
+            _ => throw new UsageException("etcd secret takes set NAME FILE, add NAME FILE, or rebind"),
+        };
+        if (run.Flags.IsOn(Only) && verb != "set")
+            throw new UsageException("--only goes with set");
+        if (!Environment.IsPrivilegedProcess)
+            throw new BootException("only root can change the secrets of the etcd service", "run the command with sudo");
+        using FileStream exclusive = MemberSetup.Lock(PackagedService.Folder);
+        var change = new SecretChange(run.Flags.IsChanged(TpmSecrets.FlagName) ? run.Flags.IsOn(TpmSecrets.FlagName) : null);
+        if (verb == "rebind")
+            change.Rebind();
+        foreach (string[] pair in run.Arguments.Skip(1).Chunk(2))
+        {
+            KeyPlace place = verb == "add" ? KeyPlace.Last : run.Flags.IsOn(Only) ? KeyPlace.Alone : KeyPlace.First;
+            change.Set(pair[0], ReadSecret(pair[0], pair[1], run), pair[1] == "-" ? "standard input" : pair[1], place);
+        }
+        await ApplyAsync(change, run);
+    }
+
+    private static async Task ApplyAsync(SecretChange change, CommandRun run)
+    {
+        CheckReport report = await ExplainAsync(change.TryAsync(run.Interrupted));
+        bool isSaved = report.IsReady && !change.IsEmpty, isRestarted = false;
+        if (isSaved)
+        {
+            change.Save(run.Terminal.Out.WriteLine);
+            report = await ExplainAsync(ServiceCheck.RunAndRecordAsync(ServerLaunch.UsualUnit, run.Interrupted));
+        }
+        run.Terminal.Out.Write(report.WarningLines + report.ProblemLines);
+        bool isGood = isSaved ? report.WouldStart : report.IsReady;
+        run.Terminal.Out.WriteLine(
+            !isGood ? $"{(isSaved ? "The secret is saved, but do not restart the member" : "Nothing was changed")}: its start was not proved."
+            : change.IsEmpty ? "Nothing needs to be bound again."
+            : run.Flags.IsOn(Restart) || !change.NeedsRestart ? "The member starts with it."
+            : "The member starts with it, and uses it after: systemctl restart etcd");
+        run.Terminal.Out.Flush();
+        if (isGood && run.Flags.IsOn(Restart))
+            isRestarted = await ServiceRestart.RunAsync(change.MemberName, run);
+        run.Report(json => report.WriteTo(json.Member("changed", isSaved).Member("restarted", isRestarted)));
+        run.ExitCode = isGood && isRestarted == run.Flags.IsOn(Restart) ? ExitCode.Success : ExitCode.Error;
+    }
+
+    private static async Task<CheckReport> ExplainAsync(Task<CheckReport> check)
+    {
+        try
+        {
+            return await check;
+        }
+        catch (Exception failure) when (failure is Win32Exception or JsonException)
+        {
+            throw new BootException($"cannot check the service: {failure.Message}", "make `etcd check` pass first", cause: failure);
+        }
+    }
+
+    private static byte[] ReadSecret(string name, string file, CommandRun run)
+    {
+        if (file == "-" && run.Terminal.IsInputTyped())
+            run.Note($"Paste {name}, and press Enter and Ctrl-D:");
+        byte[] secret;
+        try
+        {
+            secret = file == "-" ? ReadToEnd(run.Terminal.In) : SmallFile.Read(file, MostBytes, out _);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // The word is not repeated, because it may be the secret itself.
+            throw new BootException($"cannot read the file for {name}: {InputFile.Reason(failure)}", "name a file, or - for standard input");
+        }
+        if (secret.Length is 0 or > MostBytes)
+        {
+            throw new BootException(
+                $"the input for {name} {(secret.Length == 0 ? "is empty" : $"has more than {MostBytes} bytes")}",
+                "give each secret in a file or a pipe of its own");
+        }
+        if (file != "-")
+            TpmSecrets.WarnIfOnDisk(file, run);
+        return secret;
+    }
+
+    private static byte[] ReadToEnd(Stream input)
+    {
+        byte[] buffer = new byte[MostBytes + 1];
+        return buffer[..input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false)];
+    }
+}

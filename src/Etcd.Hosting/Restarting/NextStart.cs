@@ -1,0 +1,195 @@
+using System.Net.NetworkInformation;
+using Etcd.Audit.Writing;
+using Etcd.Encryption;
+using Etcd.Enrollment;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Sealing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Platform;
+using Etcd.Hosting.Auditing;
+using Etcd.Hosting.Certificates;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Discovery;
+using Etcd.Hosting.Listening;
+using Etcd.Hosting.Security;
+using Etcd.Networking.Sockets;
+using Etcd.Server.Boot;
+using Etcd.Server.Encrypting;
+using Etcd.Server.Peers;
+using Etcd.Server.Tokens;
+using Etcd.Settings;
+
+namespace Etcd.Hosting.Restarting;
+
+/// <summary>Judges whether a member would start with these settings, with the user and the variables of this process. <c>etcd check</c>
+/// and the running member both ask it, so they cannot disagree (docs/internals/next-start.md). It changes nothing, and may block.</summary>
+/// <param name="present">Null unless this process is the running member.</param>
+/// <param name="log">Gets the warnings that the start would log.</param>
+internal sealed class NextStart(ServerOptions next, PresentStart? present, Logger log, CancellationToken cancellationToken)
+{
+    private readonly RunningProcess? _other =
+        present is null && RealFileSystem.Instance.FindLockHolder(next.Member.DatabasePath) is { } id ? new RunningProcess(id) : null;
+
+    private bool _hasKey;
+
+    private bool IsRunning => present is not null || _other is not null;
+
+    public List<StartFinding> Judge() => StartFinding.Collect(
+        ("data", CheckData), ("addresses", CheckAddresses), ("key", CheckKey), ("files", CheckFiles), ("members", CheckForcedStart));
+
+    private static Uri[] TcpListenUrls(ServerOptions options) =>
+    [
+        .. options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)
+            .Where(static url => !ListenAddress.IsUnix(url)),
+    ];
+
+    private static bool LacksRoomForACopy(string path) =>
+        RealFileSystem.Instance.LacksRoom(new FileInfo(path).DirectoryName!, new FileInfo(path).Length, out _);
+
+    private IEnumerable<HealthProblem> CheckData()
+    {
+        Preflight.CheckAccess(RealFileSystem.Instance, next.Member);
+        bool hasBegun = Preflight.HasBegun(RealFileSystem.Instance, next.Member);
+        if (IsRunning && !(hasBegun && File.Exists(next.Member.DatabasePath) && present?.UsesFoldersOf(next) != false))
+        {
+            yield return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
+            {
+                Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing, or is not the one in use",
+                Fix = "do not stop it; save a snapshot from it. Then undo the move, the mount or the change of its settings. A copy lacks "
+                    + "the later writes, so otherwise replace the member, or restore a lone one from that snapshot",
+            };
+        }
+        else if (!hasBegun && next.Given.ContainsKey(MemberSettings.InitialCluster) && next.InitialCluster.Length > 0
+            && next.Given.GetValueOrDefault("proxy", "off") == "off")
+        {
+            Preflight.CheckInitialCluster(next.Member);
+        }
+    }
+
+    private IEnumerable<HealthProblem> CheckAddresses()
+    {
+        if (!IsRunning)
+        {
+            ReservedListeners.Take(next).Dispose();
+            return [];
+        }
+        Uri[] urls = TcpListenUrls(next);
+        int[] own = _other?.ReadListeningPorts() ?? [.. TcpListenUrls(present!.Options).Select(static url => url.Port)];
+        if (urls.FirstOrDefault(IsElsewhere) is { } url)
+            throw new BootException($"{url.Host} is not an address of this machine", "give the machine that address, or correct the URLs");
+        if (urls.FirstOrDefault(added => !own.Contains(added.Port) && IsTaken(added)) is { } taken)
+            throw new BootException($"another process listens on {ListenAddress.Print(taken)}", "stop that process, or correct the URLs");
+        return [];
+
+        static bool IsTaken(Uri url) => ListenAddress.AddressOf(url) is { } address
+            && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == url.Port
+                && (other.Address.Equals(address) || HostAddresses.IsWildcard(address) || HostAddresses.IsWildcard(other.Address)));
+
+        // A wildcard of IPv6 also works without it, and a link-local address needs its interface.
+        static bool IsElsewhere(Uri url) =>
+            ListenAddress.AddressOf(url) is { IsIPv6LinkLocal: false, IsIPv4MappedToIPv6: false } address
+            && !HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
+    }
+
+    private IEnumerable<HealthProblem> CheckKey()
+    {
+        if (present is null)
+            TryKey();
+        else
+            TryChangedKey(present);
+        _hasKey = true;
+        return [];
+    }
+
+    private void TryKey()
+    {
+        EncryptionSetup.AddSeal(next, log);
+        using Keyring keys = EncryptionSetup.OpenKeys(next, log);
+        if (next.SealsKeys is not null && KeeperSetup.PkiOf(next, Logger.None) is { } pki)
+        {
+            var files = new MemberKeyFiles(pki);
+            string[] sealedFiles = [.. files.Unlock(cancellationToken).Select(static file => file.Path)];
+            files.CheckPairs();
+            if (next.SealsKeys == false && sealedFiles.FirstOrDefault(LacksRoomForACopy) is { } path)
+                throw new BootException($"the next start could not unseal {path}, because its disk is full", "make room on that disk");
+        }
+        if (!keys.IsEmpty)
+            keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
+        try
+        {
+            StoredKeys.Open(RealFileSystem.Instance, next.Member with { Keys = keys }, readsDatabase: !IsRunning, cancellationToken);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // The check of the data directory reports that, with its fix.
+        }
+    }
+
+    /// <summary>The key in use has a health check of its own, which shares its calls to Vault with the member's other work.</summary>
+    private void TryChangedKey(PresentStart started)
+    {
+        if ((next.EncryptionKey, next.EncryptionRecoveryKey) != (started.Options.EncryptionKey, started.Options.EncryptionRecoveryKey))
+        {
+            using Keyring keys = EncryptionSetup.OpenKeys(next, log);
+            if (started.Member.Encryption is { } encryption)
+                keys.Check(encryption.Key, "this member's data", cancellationToken);
+        }
+        if (next.SealsKeys is not null)
+            next.KeyProtection = next.KeyProtection with { Seal = started.Options.KeyProtection.Seal };
+    }
+
+    private IEnumerable<HealthProblem> CheckFiles()
+    {
+        if (!_hasKey && next.SealsKeys is not null)
+            yield break;
+        if (next.CaDir.Length > 0)
+            MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
+        string? wrongPeerName = TransportPolicies.Verify(next, peersShareFiles: present is { AcceptedItself: true, HasPeers: true });
+        LogSetup.CheckFolders(next);
+        if (next.LimitsFile.Length > 0)
+            _ = new LimitsFile(next.LimitsFile, Logger.None);
+        if (next.Member.Audit.Path.Length > 0)
+        {
+            AuditLog.CheckFiles(RealFileSystem.Instance, next.Member.Audit, next.Member.AuditDirectory);
+            if (next.AuditPolicyFile.Length > 0)
+                PolicyFile.Read(next.AuditPolicyFile);
+        }
+        // The running member has read a pipe, and cannot read it again.
+        if (present is null || !MemberFiles.TokenKeys(next).Any(FileStatus.IsStreamAt))
+            TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
+        if (KeeperSetup.PkiOf(next, Logger.None) is { } pki)
+            AuthorityFolder.Read(pki.CaDirectory, pki.Certificates.Files);
+        DiscoverySetup.CheckFiles(next);
+        // The other members keep their open connections, so they would notice only after a restart. Only the member knows for sure.
+        if (wrongPeerName is not null && (_other is not null || present is { HadItsPeerName: true, HasPeers: true }))
+        {
+            yield return new(
+                present is null ? HealthLevel.Warning : HealthLevel.Error,
+                "could not be reached after its next start: its peer certificate does not cover its peer URL")
+            {
+                Cause = wrongPeerName,
+                Fix = $"replace {next.PeerTls.CertFile} and its key with a pair for {next.InitialAdvertisePeerUrls[0].DnsSafeHost}",
+            };
+        }
+    }
+
+    /// <summary>The flag is meant for one start of a stopped member. On a running one, it was probably forgotten.</summary>
+    private IEnumerable<HealthProblem> CheckForcedStart()
+    {
+        if (!next.Member.ForceNewCluster || present is { HasPeers: false })
+            yield break;
+        yield return ReferenceEquals(next, present?.Options)
+            ? new(HealthLevel.Unknown, "would remove all other members at its next start, unless its flags have been changed")
+            {
+                Cause = "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER",
+                Fix = "remove that from its unit file or environment, then restart it",
+            }
+            : new(IsRunning ? HealthLevel.Error : HealthLevel.Warning, "would remove all other members at its next start")
+            {
+                Cause = "force-new-cluster is set, so the next start removes all other members",
+                Fix = "unless you want that, remove it from the settings before the member starts",
+            };
+    }
+}

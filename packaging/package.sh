@@ -15,8 +15,6 @@ programs=(etcd etcdctl etcdutl cfssl cfssljson cfssl-certinfo)
 variants=(etcd root-etcd bitnami-etcd)
 # The packages of Debian 13 with an image's libraries. Its OpenSSL 3.5 has the post-quantum key exchange, and needs the next three.
 image_packages=(libssl3t64 libc6 zlib1g libzstd1 libsqlite3-0)
-# The programs contain .NET's runtime, with its TLS. Raise this after each of its security advisories, also in docs/deploy/install.md.
-oldest_runtime=10.0.12
 
 say()  { printf '%s\n' "package: $*" >&2; }
 fail() { say "$*"; exit 1; }
@@ -31,9 +29,12 @@ check_runtime() {
   for version in $(grep -oP '\.NET(: ilc)? \K[0-9.]+' <<<"$named"); do check_runtime_version "$version"; done
 }
 
+# check_runtime_version VERSION [RUNTIME]: rejects programs that were built before the pinned patch was raised.
 check_runtime_version() {
-  printf '%s\n' $oldest_runtime "$1" | sort -CV ||
-    fail "the programs contain .NET $1, and packages need the fixes of $oldest_runtime: update the .NET SDK, and build them again"
+  local pinned
+  pinned=$(sed -En "s/.*<RuntimePatch( Condition=.*'${2:-linux}'\")?>([0-9.]+)<.*/\2/p" "$root/Directory.Packages.props" | tail -n 1)
+  printf '%s\n' "$pinned" "$1" | sort -CV ||
+    fail "the programs contain .NET $1, and packages need the fixes of $pinned: build them again with ./dev package"
 }
 
 # fill FILE NAME=VALUE …: a template with @NAME@ filled in.
@@ -160,7 +161,7 @@ make_zip() {
   local pack name program extension=
   # As in osx-arm64/10.0.12.
   pack=$(jq -er '.libraries | keys[] | capture("NETCore.App.Runtime.(?<pack>(win|osx)-.*)").pack' "$1/etcd.deps.json")
-  check_runtime_version "${pack#*/}"
+  check_runtime_version "${pack#*/}" "${pack%/*}"
   name=etcd-$release-$(sed 's/^win/windows/; s/^osx/darwin/; s/x64/amd64/' <<<"${pack%/*}")
   say "$name.zip"
   cp -RT --no-preserve=mode "$1" "$work/$name"

@@ -54,7 +54,7 @@ public sealed class ZipTests : IDisposable
         ToolResult result = Package();
 
         Assert.Equal(1, result.ExitCode);
-        Assert.Contains("update the .NET SDK", result.Error, StringComparison.Ordinal);
+        Assert.Contains("build them again with ./dev package", result.Error, StringComparison.Ordinal);
     }
 
     [Fact(Explicit = true)]

@@ -17,7 +17,7 @@ public static class CredentialTool
     /// <returns>Null if all are installed.</returns>
     public static string? FindMissingTpmLibrary() => TpmLibraries.FirstOrDefault(static name => !SharedLibraries.IsInstalled(name));
 
-    /// <summary>Makes the content of a credential that needs root's rights on this machine, and that no update of the machine locks.</summary>
+    /// <summary>Makes the content of a credential that only root on this machine can decrypt, also after any update.</summary>
     /// <param name="usesTpm">It also needs the machine's TPM.</param>
     public static byte[] Encrypt(string name, byte[] secret, bool usesTpm)
     {

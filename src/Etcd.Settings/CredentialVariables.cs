@@ -32,7 +32,8 @@ public static class CredentialVariables
             return;
         Environment.SetEnvironmentVariable(name, Resolve(name, reference, findCredential));
         IReadOnlyList<string> login = HoldsSecret(name) ? OutsideService.Of(name)!.Login : [];
-        SystemdCredential.LoadedVariables[name] = new LoadedVariable(reference, [name, .. login], () => UnitCredential.HowToChange(credential));
+        SystemdCredential.LoadedVariables[name] =
+            new LoadedVariable(reference, [name, .. login], () => UnitCredential.HowToChange(credential));
     }
 
     /// <returns>For a credential, its content if the variable is a secret, and otherwise its path. Other values stay as they are.</returns>

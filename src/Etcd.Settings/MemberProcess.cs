@@ -14,7 +14,7 @@ public static class MemberProcess
     public static RunningProcess? FindIn(string unit) => FindOnly((process, _) => process.ReadService() == unit);
 
     /// <returns>Null if it does not run, or this user cannot see it.</returns>
-    internal static RunningProcess? Find(ServerLaunch launch)
+    public static RunningProcess? Find(ServerLaunch launch)
     {
         string[] known = [.. launch.Arguments.Where(static word => !Placeholder.IsIn(word))];
         return (launch.Unit is { } unit ? FindIn(unit.Name) : null) ?? FindByData(launch)
@@ -23,7 +23,8 @@ public static class MemberProcess
 
     private static RunningProcess? FindByData(ServerLaunch launch)
     {
-        string? data = MemberSettings.FindOutsideConfigFile(MemberSettings.DataDirectory, launch.Arguments, launch.Variables, static _ => { });
+        string? data =
+            MemberSettings.FindOutsideConfigFile(MemberSettings.DataDirectory, launch.Arguments, launch.Variables, static _ => { });
         return data is not null
             && RealFileSystem.Instance.FindLockHolder(Path.Combine(launch.WorkingDirectory, data, "member/snap/db")) is { } id
             ? new RunningProcess(id)

@@ -61,7 +61,8 @@ public sealed record ServerLaunch(
         var unit = ServiceUnit.Read(files);
         return (ShellCommand.Unwrap(unit.Command) ?? [.. unit.Command]) is [var program, .. var arguments] && MemberProcess.IsEtcd(program)
             ? new(files.Paths[0], arguments, unit.Variables, unit)
-            : throw new SettingsException($"{files.Paths[0]} starts {unit.Command.FirstOrDefault()}, so the settings of its etcd are unknown")
+            : throw new SettingsException(
+                $"{files.Paths[0]} starts {unit.Command.FirstOrDefault()}, so the settings of its etcd are unknown")
             {
                 StartsOtherProgram = true,
             };
@@ -91,8 +92,9 @@ public sealed record ServerLaunch(
         static YamlItem? At(YamlItem? map, string key) => (map as YamlMap)?.Pairs.FirstOrDefault(pair => pair.Key == key).Value;
         static IReadOnlyList<YamlItem> ListAt(YamlItem? map, string key) => (At(map, key) as YamlList)?.Items ?? [];
         // The kubelet replaces $(NAME) and $$.
-        static string TextOf(YamlItem? item) => ((item as YamlText)?.Value ?? "") is var text
-            && (text.Contains("$(", StringComparison.Ordinal) || text.Contains("$$", StringComparison.Ordinal)) ? Placeholder.For(text) : text;
+        static string TextOf(YamlItem? item) => (item as YamlText)?.Value is not { } text ? ""
+            : text.Contains("$(", StringComparison.Ordinal) || text.Contains("$$", StringComparison.Ordinal) ? Placeholder.For(text)
+            : text;
     }
 
     /// <summary>The settings for a tool, in which the usual unit's credentials are <c>%d/NAME</c>. The tool decrypts those itself, because

@@ -14,7 +14,7 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
         SignedTpmId = "faf7eb9341e3412ca1a436f95a29362f", SignedHostAndTpmId = "af4950a849134eb1a73846304ff30c05",
         HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
 
-    /// <summary>The header is the id, four sizes of 32 bits, the nonce padded to 8 bytes, and for a TPM the mask of its registers.</summary>
+    /// <summary>The header is the id, four sizes of 32 bits, the nonce padded to 8 bytes, and for a TPM a mask of registers.</summary>
     private const int IdBytes = 16, NonceSizeOffset = 24, NonceOffset = 32;
 
     /// <summary>The firmware, the boot loader and the kernel measure themselves into the first 16 registers (PCRs) of a TPM.</summary>
@@ -83,7 +83,8 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
     /// <summary>The file of a credential that <c>etcd secret</c> does not change: a plain one, or one of another unit.</summary>
     private static string? FindUnmanaged(string name)
     {
-        bool isTrial = Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable)?.Contains(TrialPrefix, StringComparison.Ordinal) == true;
+        string? folder = Environment.GetEnvironmentVariable(SystemdCredential.FolderVariable);
+        bool isTrial = folder?.Contains(TrialPrefix, StringComparison.Ordinal) == true;
         UnitCredential? own = isTrial ? null : FindOwn(name), usual = Find(ServerLaunch.UsualUnit, name);
         return own is not null && own != usual ? own.Path : usual is { IsEncrypted: false } ? usual.Path : null;
     }

@@ -22,7 +22,8 @@ public sealed partial class UnitFiles
         Name = name;
         DropInFolders = [.. ((string[])[name, TemplateOf(name), "service"]).Distinct()
             .SelectMany(owner => folders.Select(folder => Path.Combine(folder, owner + ".d"))).Where(Directory.Exists)];
-        IEnumerable<string> dropIns = DropInFolders.Where(IsReadable).SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
+        IEnumerable<string> dropIns = DropInFolders.Where(IsReadable)
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
             .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
         Paths = [path, .. dropIns];
         Hidden = [.. DropInFolders.Concat(Paths.Skip(1)).Where(static each => !IsReadable(each))];

@@ -24,7 +24,8 @@ internal static class LaunchFlags
     public static bool AreGiven(CommandRun run) => s_sources.Any(run.Flags.IsChanged);
 
     /// <summary>The full name of the unit that is meant.</summary>
-    public static string UnitOf(CommandRun run) => UnitFiles.Open(run.Flags.IsChanged(Unit) ? run.Flags.Text(Unit) : ServerLaunch.UsualUnit).Name;
+    public static string UnitOf(CommandRun run) =>
+        UnitFiles.Open(run.Flags.IsChanged(Unit) ? run.Flags.Text(Unit) : ServerLaunch.UsualUnit).Name;
 
     /// <exception cref="SettingsException">The settings cannot be found.</exception>
     public static ServerLaunch Find(CommandRun run)

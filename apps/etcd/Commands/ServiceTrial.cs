@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
@@ -17,9 +16,14 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
     private const string Credentials = "credentials";
 
     /// <summary>The exit codes with which systemd says that it could not set up that part of a unit (systemd.exec(5)).</summary>
-    private static readonly Dictionary<int, string> s_setupFailures = new()
+    private static readonly Dictionary<string, string> s_setupFailures = new()
     {
-        [200] = "working directory", [216] = "group", [217] = "user", [218] = "capabilities", [226] = "sandbox", [243] = Credentials,
+        ["200"] = "working directory",
+        ["216"] = "group",
+        ["217"] = "user",
+        ["218"] = "capabilities",
+        ["226"] = "sandbox",
+        ["243"] = Credentials,
     };
 
     private static readonly string[] s_check = [Environment.ProcessPath!, "check", "--write-out=json", "--"];
@@ -44,7 +48,8 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
     /// <summary>Tries these variables over those of the unit.</summary>
     public void Replace(IReadOnlyDictionary<string, string> variables)
     {
-        string text = variables.Aggregate("", static (lines, each) => SettingsText.WithVariable(lines, each.Key, each.Value, exports: false));
+        string text = variables.Aggregate(
+            "", static (lines, each) => SettingsText.WithVariable(lines, each.Key, each.Value, exports: false));
         _changes.Add($"EnvironmentFile={WritePrivate("variables", Encoding.UTF8.GetBytes(text))}");
         _service = _service with { Variables = variables.Concat(_service.Variables).DistinctBy(static each => each.Key).ToDictionary() };
     }
@@ -130,7 +135,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
             await SystemctlAsync(["reset-failed", name], CancellationToken.None);
             File.Delete(path);
         }
-        if (!int.TryParse(ended.Text, CultureInfo.InvariantCulture, out int status) || !s_setupFailures.TryGetValue(status, out string? part))
+        if (!s_setupFailures.TryGetValue(ended.Text, out string? part))
             return await File.ReadAllTextAsync(output, cancellationToken) is [_, ..] json ? CheckReport.Parse(json) : null;
         // systemd's own log does not say which credential it cannot decrypt.
         BootException? cause = part == Credentials ? ExplainBrokenCredentials() : null;
@@ -189,7 +194,9 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
         if (credentials is not null)
             start.Environment[SystemdCredential.FolderVariable] = credentials;
         ProgramResult trial = await Programs.RunAsync(start, [], cancellationToken);
-        return trial.Output.Length > 0 ? CheckReport.Parse(trial.Text) : throw new SettingsException($"exit {trial.ExitCode}: {trial.Error}");
+        return trial.Output.Length > 0
+            ? CheckReport.Parse(trial.Text)
+            : throw new SettingsException($"exit {trial.ExitCode}: {trial.Error}");
     }
 
     /// <returns>Their folder.</returns>

@@ -64,7 +64,7 @@ internal sealed class SettingsFile
         _gainsSecret |= name == SharedSettings.Key || (isVariable && !ServiceVariables.Addresses.Contains(name));
     }
 
-    /// <summary>Removes the comments that have a value of this secret variable, such as the line that <see cref="Set"/> has replaced.</summary>
+    /// <summary>Removes the comments with a value of this secret variable, such as a line that <see cref="Set"/> has left.</summary>
     public void EraseCommentedSecret(string name) => _text = string.Join(
         '\n', _text.Split('\n').Where(line => !(line.TrimStart().StartsWith('#') && ServiceVariables.FindSecretsIn(line).Contains(name))));
 

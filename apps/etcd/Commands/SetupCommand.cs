@@ -13,7 +13,7 @@ using Etcd.Settings;
 
 namespace Etcd.App.Commands;
 
-/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c>, <c>check</c>, <c>secret</c> and <c>rehearse</c>, and explains failures.</summary>
+/// <summary>Runs <c>etcd init</c> and the other commands that work on a member's files, and gives each failure its fix.</summary>
 internal static class SetupCommand
 {
     /// <param name="arguments">From the command's name on.</param>

@@ -15,7 +15,7 @@ using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
 
-/// <summary>Asks for the verdict on a member's next start, and tries its archive, with the user and the variables of this process.</summary>
+/// <summary>Judges a member's next start and tries its archive, with the user and the variables of this process.</summary>
 internal static class StartCheck
 {
     /// <param name="report">What was found so far.</param>
@@ -25,7 +25,8 @@ internal static class StartCheck
         var log = new Logger(warnings, LogLevel.Warn, TimeProvider.System);
         WarnOfPlainSecrets(options, log);
         Task archive = CheckArchiveAsync(options, cancellationToken);
-        List<StartFinding> findings = await Task.Run(new NextStart(options, present: null, log, cancellationToken).Judge, cancellationToken);
+        var start = new NextStart(options, present: null, log, cancellationToken);
+        List<StartFinding> findings = await Task.Run(start.Judge, cancellationToken);
         findings.AddRange(StartFinding.Collect((CheckReport.Renewal, () => CheckRenewal(options))));
         await archive.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();

@@ -20,8 +20,10 @@ internal static partial class TrialUnit
         [
             "[Service]",
             .. ServiceUnit.VariablesOfFolders(files).Select(static each => $"Environment={Quote($"{each.Key}={each.Value}")}"),
-            .. files.ServiceLines.Where(static line => !Acts().IsMatch(line.Key)).Select(line => $"{line.Key}={files.WithoutName(line.Value)}"),
-            .. ServiceUnit.FolderSettings.Keys.SelectMany(setting => ServiceUnit.FoldersOf(files, setting).Select(path => Offer(setting, path))),
+            .. files.ServiceLines.Where(static line => !Acts().IsMatch(line.Key))
+                .Select(line => $"{line.Key}={files.WithoutName(line.Value)}"),
+            .. ServiceUnit.FolderSettings.Keys
+                .SelectMany(setting => ServiceUnit.FoldersOf(files, setting).Select(path => Offer(setting, path))),
             .. changes,
             // Settings may name a credential by the path that it has in the service.
             .. files.Credentials.Any() || changes.Any(IsCredential) ? [$"BindReadOnlyPaths=-%d:{files.CredentialFolder}"] : (string[])[],
@@ -57,8 +59,9 @@ internal static partial class TrialUnit
 
     /// <summary>The settings that run commands, supervise the service, or create and delete things.</summary>
     [GeneratedRegex(
-        "^(Exec(Start|Stop|Reload|Condition).*|Type|Restart.*|Remain.*|.*Timeout.*|Watchdog.*|RuntimeMax.*|PIDFile|BusName|Sockets|Standard.*"
-            + "|.*Action|SuccessExitStatus|RemoveIPC|RuntimeDirectoryPreserve|(State|Logs|Cache|Runtime|Configuration)Directory)$",
+        "^(Exec(Start|Stop|Reload|Condition).*|Type|Restart.*|Remain.*|.*Timeout.*|Watchdog.*|RuntimeMax.*|PIDFile|BusName|Sockets"
+            + "|Standard.*|.*Action|SuccessExitStatus|RemoveIPC|RuntimeDirectoryPreserve"
+            + "|(State|Logs|Cache|Runtime|Configuration)Directory)$",
         RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Acts();
 

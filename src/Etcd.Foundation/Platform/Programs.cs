@@ -76,5 +76,6 @@ public static class Programs
             ?? (isPath ? Path.GetFullPath(program) : null);
     }
 
-    private static bool CanRun(string path) => File.Exists(path) && (!Os.IsUnix || (File.GetUnixFileMode(path) & Executable) != 0);
+    private static bool CanRun(string path) =>
+        File.Exists(path) && (!Os.IsUnix || (File.GetUnixFileMode(path) & Executable) != UnixFileMode.None);
 }

@@ -22,7 +22,8 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         [
             options.ConfigFile, options.DataDir, options.WalDir, options.CaDir, options.KeyPasswordFile, options.LimitsFile,
             options.AuditPolicyFile, options.Member.Audit.SigningKeyFile, .. MemberFiles.TokenKeys(options),
-            .. MemberFiles.KeySourceFiles(options).Where(path => !options.EncryptionKey.Contains($"token-file={path}", StringComparison.Ordinal)),
+            .. MemberFiles.KeySourceFiles(options)
+                .Where(path => !options.EncryptionKey.Contains($"token-file={path}", StringComparison.Ordinal)),
             .. MemberFiles.PathsIn(options.EncryptionRecoveryKey, "file:"), .. OutsideService.Vault.Paths.Select(variable),
             .. ((TransportSecurity[])[options.ClientTls, options.PeerTls]).SelectMany(static tls =>
                 (string[])[tls.CertFile, tls.KeyFile, tls.ClientCertFile, tls.ClientKeyFile, tls.TrustedCaFile, tls.CrlFile]),
@@ -37,8 +38,8 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     private static bool IsMissing(string path) => !Path.Exists(path) && AccessProblem.FindForReading(path) is null;
 
     /// <summary>A machine without a disk has all its files in memory, and fills them again at each boot.</summary>
-    private static bool IsLostAtReboot(string path) =>
-        path.StartsWith("/tmp/", StringComparison.Ordinal) || (MemoryFiles.Has(path) && !FileStatus.IsStreamAt(path) && !MemoryFiles.Has("/etc"));
+    private static bool IsLostAtReboot(string path) => path.StartsWith("/tmp/", StringComparison.Ordinal)
+        || (MemoryFiles.Has(path) && !FileStatus.IsStreamAt(path) && !MemoryFiles.Has("/etc"));
 
     private IEnumerable<HealthProblem> CheckUnit()
     {
@@ -89,8 +90,8 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             {
                 yield return new(HealthLevel.Warning, "would not start after an update of Secure Boot: a credential is bound to it")
                 {
-                    Cause = $"{credential.Path} is bound to PCR {string.Join(" and ", registers)} of the TPM, so an update of Secure Boot or "
-                        + "of the firmware locks it",
+                    Cause = $"{credential.Path} is bound to PCR {string.Join(" and ", registers)} of the TPM, so an update of "
+                        + "Secure Boot or of the firmware locks it",
                     Fix = unit.Name == ServerLaunch.UsualUnit
                         ? "run as root: etcd secret rebind"
                         : "encrypt its secret again, without those registers",

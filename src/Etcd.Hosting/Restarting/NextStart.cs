@@ -1,6 +1,7 @@
 using System.Net.NetworkInformation;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Encryption.Sources;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Sealing;
@@ -20,6 +21,7 @@ using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
 using Etcd.Settings;
+using Etcd.Wal;
 
 namespace Etcd.Hosting.Restarting;
 
@@ -120,10 +122,24 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         try
         {
             StoredKeys.Open(RealFileSystem.Instance, next.Member with { Keys = keys }, readsDatabase: !IsRunning, cancellationToken);
+            OpenEarlierSegments(keys);
         }
-        catch (UnauthorizedAccessException)
+        catch (Exception other) when (other is UnauthorizedAccessException or FileNotFoundException)
         {
-            // The check of the data directory reports that, with its fix.
+            // The check of the data directory reports the first, with its fix. A running member deletes old segments.
+        }
+    }
+
+    /// <summary>Until a change of key has finished, the log begins with segments of the former key, which a start replays.</summary>
+    private void OpenEarlierSegments(Keyring keys)
+    {
+        RealFileSystem files = RealFileSystem.Instance;
+        if (keys.IsEmpty || !Preflight.HasBegun(files, next.Member))
+            return;
+        foreach (string segment in WalReader.Segments(files, next.Member.LogDirectory))
+        {
+            if (WalReader.ReadKeyHeader(files, segment) is { } header)
+                keys.Open(header, segment, cancellationToken);
         }
     }
 
@@ -135,6 +151,13 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
             using Keyring keys = EncryptionSetup.OpenKeys(next, log);
             if (started.Member.Encryption is { } encryption)
                 keys.Check(encryption.Key, "this member's data", cancellationToken);
+            if (started.Member.Encryption is { OldKeyFiles: [var file, ..] }
+                && KeySources.Split(started.Options.EncryptionKey).Except(KeySources.Split(next.EncryptionKey)).Any())
+            {
+                throw new BootException(
+                    $"{file} has an earlier data key, which may need the key that was removed from the settings",
+                    "wait until `etcdctl encryption status` says done, or put that key back");
+            }
         }
         if (next.SealsKeys is not null)
             next.KeyProtection = next.KeyProtection with { Seal = started.Options.KeyProtection.Seal };

@@ -35,7 +35,9 @@ internal sealed class NextStartMonitor(PresentStart present)
     {
         present.Member.Health.Add("start-files", HealthRisk.Restart, () => _problems, Refresh.RunAsync);
         present.Member.Health.Revise = (check, problem) =>
-            check == "encryption-key" && problem.Level != HealthLevel.Warning && _unit is { HasProvedChange: true } ? s_needsRestart : problem;
+            check == "encryption-key" && problem.Level != HealthLevel.Warning && _unit is { HasProvedChange: true }
+                ? s_needsRestart
+                : problem;
     }
 
     public async Task RunAsync(CancellationToken cancellationToken)

@@ -37,7 +37,8 @@ internal sealed class OwnUnit
             : new RunningProcess(Environment.ProcessId).ReadService();
         try
         {
-            return name is not null && UnitFiles.TryOpen(name) is { } files && files.Values("ExecStart").Any(StartsEtcd) ? new(files) : null;
+            UnitFiles? files = name is null ? null : UnitFiles.TryOpen(name);
+            return files is not null && files.Values("ExecStart").Any(StartsEtcd) ? new(files) : null;
         }
         catch (Exception unknown) when (unknown is SettingsException or IOException or UnauthorizedAccessException)
         {
@@ -57,7 +58,8 @@ internal sealed class OwnUnit
     {
         var files = UnitFiles.Open(_name);
         var stamps = new UnitStamps(files);
-        bool isSameUnit = stamps.OfUnit.SequenceEqual(_atStart.OfUnit), isSameVariables = stamps.OfVariables.SequenceEqual(_atStart.OfVariables);
+        bool isSameUnit = stamps.OfUnit.SequenceEqual(_atStart.OfUnit);
+        bool isSameVariables = stamps.OfVariables.SequenceEqual(_atStart.OfVariables);
         ServerLaunch? launch = isSameUnit && !isSameVariables ? TryRead() : null;
         changed = _serviceVariables is not null && ServiceVariablesOf(launch)?.SequenceEqual(_serviceVariables) == true
             ? CommandLine.Parse(launch!.Arguments, launch.Variables)
@@ -71,11 +73,11 @@ internal sealed class OwnUnit
             {
                 Fix = $"do not stop it; run `{CheckCommand}` as root on its machine, and follow its advice",
             },
-            null when changed is null && !(isSameUnit && isSameVariables) =>
-                new(HealthLevel.Unknown, $"has a changed unit, setting or credential; only root can try it, with `{CheckCommand}` on its machine")
-                {
-                    Fix = $"run `{CheckCommand}` as root on its machine",
-                },
+            null when changed is null && !(isSameUnit && isSameVariables) => new(
+                HealthLevel.Unknown, $"has a changed unit, setting or credential; only root can try it, with `{CheckCommand}` there")
+            {
+                Fix = $"run `{CheckCommand}` as root on its machine",
+            },
             _ => null,
         };
         return files;
@@ -83,7 +85,8 @@ internal sealed class OwnUnit
 
     /// <summary>This process reaches Vault and its bucket with the variables that it has, so it cannot try others.</summary>
     private static string[]? ServiceVariablesOf(ServerLaunch? launch) => launch is null ? null :
-        [.. launch.Variables.Where(static each => ServiceVariables.Has(each.Key)).Select(static each => $"{each.Key}={each.Value}").Order()];
+        [.. launch.Variables.Where(static each => ServiceVariables.Has(each.Key))
+            .Select(static each => $"{each.Key}={each.Value}").Order(StringComparer.Ordinal)];
 
     /// <returns>Null if this user may not read a file, or systemd would skip one of its lines.</returns>
     private ServerLaunch? TryRead()

@@ -54,7 +54,8 @@ internal sealed class UnitStamps
 
     /// <summary>Whether <c>etcd check</c> has passed with the present files; null if it has not tried them.</summary>
     /// <param name="earlier">A file that it has and that is gone must be missing from the record too.</param>
-    public bool? FindVerdict(UnitStamps earlier) => File.Exists(_recordPath) && File.ReadAllLines(_recordPath) is [var verdict, .. var tried]
+    public bool? FindVerdict(UnitStamps earlier) =>
+        File.Exists(_recordPath) && File.ReadAllLines(_recordPath) is [var verdict, .. var tried]
         && All.All(tried.Contains) && !earlier.All.Select(PathIn).Except(All.Select(PathIn)).Intersect(tried.Select(PathIn)).Any()
             ? verdict == Passed
             : null;

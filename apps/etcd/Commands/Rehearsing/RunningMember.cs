@@ -75,7 +75,7 @@ internal sealed class RunningMember
                 return await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken);
             string[] changes = ProcessId is { } id ? SettingsDrift.FindChanges(Options, new RunningProcess(id)) : [];
             return (await ServiceCheck.RunAsync(_launch, cancellationToken)).WithProblems(SettingsDrift.FindUnreadFiles(_launch))
-                .WithWarnings(changes is [] ? [] : [$"its next start has other values than the running member for {string.Join(", ", changes)}"]);
+                .WithWarnings(changes is [] ? [] : [$"the running member has other values for {string.Join(", ", changes)}"]);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)
         {

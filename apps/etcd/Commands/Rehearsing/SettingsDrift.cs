@@ -15,14 +15,19 @@ internal static class SettingsDrift
     /// <exception cref="SettingsException">Such a file is unreadable.</exception>
     public static IEnumerable<BootException> FindUnreadFiles(ServerLaunch launch)
     {
-        if (launch.Unit is not { Name: ServerLaunch.UsualUnit } unit || !unit.Files.Paths[0].Contains("/lib/systemd/", StringComparison.Ordinal))
+        if (launch.Unit is not { Name: ServerLaunch.UsualUnit } unit
+            || !unit.Files.Paths[0].Contains("/lib/systemd/", StringComparison.Ordinal))
+        {
             yield break;
-        foreach (string path in s_ofPackage.Except(unit.EnvironmentFiles).Except([UnitCheck.FindConfigFile(launch) ?? ""]).Where(File.Exists))
+        }
+        IEnumerable<string> read = unit.EnvironmentFiles.Append(UnitCheck.FindConfigFile(launch) ?? "");
+        foreach (string path in s_ofPackage.Except(read).Where(File.Exists))
         {
             Dictionary<string, string> variables = [];
             EnvironmentFile.Read(path, variables, skipsOtherLines: true);
-            string[] names = [.. variables.Where(each => (each.Key.StartsWith("ETCD_", StringComparison.Ordinal) || each.Key == "DAEMON_ARGS")
-                && each.Value != launch.Variables.GetValueOrDefault(each.Key, "")).Select(static each => each.Key)];
+            string[] names = [.. variables
+                .Where(static each => each.Key.StartsWith("ETCD_", StringComparison.Ordinal) || each.Key == "DAEMON_ARGS")
+                .Where(each => each.Value != launch.Variables.GetValueOrDefault(each.Key, "")).Select(static each => each.Key)];
             if (names.Length > 0)
             {
                 yield return new BootException(
@@ -37,7 +42,8 @@ internal static class SettingsDrift
     public static string[] FindChanges(ServerOptions next, RunningProcess member)
     {
         if (next.ConfigFile.Length > 0 || member.ReadVariables() is not { Count: > 0 } variables
-            || member.ReadCommand() is not [_, .. var arguments] || CommandLine.Parse(arguments, variables) is not { Failure: null } present)
+            || member.ReadCommand() is not [_, .. var arguments]
+            || CommandLine.Parse(arguments, variables) is not { Failure: null } present)
         {
             return [];
         }

@@ -15,7 +15,7 @@ internal enum KeyPlace
     Alone,
 }
 
-/// <summary>New contents for the service's credentials, and the settings that name them. Nothing is written before <see cref="Save"/>.</summary>
+/// <summary>New contents for the service's credentials, and the settings that name them. Only <see cref="Save"/> writes.</summary>
 /// <param name="usesTpm">Null keeps the kind of each credential, and binds a new one to the TPM.</param>
 internal sealed class SecretChange(bool? usesTpm)
 {
@@ -33,6 +33,8 @@ internal sealed class SecretChange(bool? usesTpm)
 
     public string MemberName => _settings[MemberSettings.Name] ?? "default";
 
+    public bool IsRunning => MemberProcess.Find(_settings.Service) is not null;
+
     private UnitFiles Unit => _settings.Service.Unit!.Files;
 
     /// <summary>Takes the credentials that an update would lock, and those that only the running member still has.</summary>
@@ -41,7 +43,8 @@ internal sealed class SecretChange(bool? usesTpm)
         foreach (UnitCredential credential in Unit.Credentials.Where(static each => each.IsEncrypted))
         {
             byte[]? stored = credential.TryDecrypt();
-            bool isSound = stored is not null && credential.FindBootRegisters() is [] && (usesTpm ?? credential.NeedsTpm()) == credential.NeedsTpm();
+            bool isSound = stored is not null && credential.FindBootRegisters() is []
+                && (usesTpm ?? credential.NeedsTpm()) == credential.NeedsTpm();
             if (!isSound && (stored ?? ReadRunningCopy(credential)) is { } secret)
                 Bind(credential, secret, keepsOld: stored is null);
         }
@@ -69,7 +72,8 @@ internal sealed class SecretChange(bool? usesTpm)
         foreach ((UnitCredential credential, byte[] bound, _) in _credentials.Values)
             trial.Replace(credential.Name, bound);
         CheckReport report = await trial.RunAsync(cancellationToken);
-        bool Counts(CheckProblem problem) => problem.Need != CheckReport.Renewal && (problem.Need != CheckReport.Archive || _concernsArchive);
+        bool Counts(CheckProblem problem) =>
+            problem.Need != CheckReport.Renewal && (problem.Need != CheckReport.Archive || _concernsArchive);
         return report with { Problems = [.. report.Problems.Where(Counts)] };
     }
 

@@ -2,14 +2,13 @@ using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
-using Etcd.Foundation.Platform;
 using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
 namespace Etcd.App.Commands.Secrets;
 
-/// <summary><c>etcd secret</c>, which changes the credentials of the packaged service (docs/secure/sealed-keys.md#change-a-secret).</summary>
+/// <summary><c>etcd secret</c>, which changes the service's credentials (docs/secure/sealed-keys.md#change-a-secret).</summary>
 internal static class SecretCommand
 {
     private const string Only = "only", Restart = "restart";
@@ -54,7 +53,19 @@ internal static class SecretCommand
             KeyPlace place = verb == "add" ? KeyPlace.Last : run.Flags.IsOn(Only) ? KeyPlace.Alone : KeyPlace.First;
             change.Set(pair[0], ReadSecret(pair[0], pair[1], run), pair[1] == "-" ? "standard input" : pair[1], place);
         }
+        if (run.Flags.IsOn(Only))
+            await RequireFinishedRewriteAsync(change, run.Interrupted);
         await ApplyAsync(change, run);
+    }
+
+    /// <summary>The trial cannot read the key of a database that a running member has locked.</summary>
+    private static async Task RequireFinishedRewriteAsync(SecretChange change, CancellationToken cancellationToken)
+    {
+        if (change.IsRunning && await LocalEtcdctl.FindObjectionAsync(["encryption", "status"], cancellationToken) is { } status)
+        {
+            throw new BootException(
+                $"a member may still need the other keys:\n{status}", "repeat this when `etcdctl encryption status --wait` has said done");
+        }
     }
 
     private static async Task ApplyAsync(SecretChange change, CommandRun run)
@@ -69,13 +80,14 @@ internal static class SecretCommand
         run.Terminal.Out.Write(report.WarningLines + report.ProblemLines);
         bool isGood = isSaved ? report.WouldStart : report.IsReady;
         run.Terminal.Out.WriteLine(
-            !isGood ? $"{(isSaved ? "The secret is saved, but do not restart the member" : "Nothing was changed")}: its start was not proved."
+            !isGood && isSaved ? "The secret is saved, but the member would not start. Do not restart it before `etcd check` passes."
+            : !isGood ? "Nothing was changed, because the member's start could not be proved."
             : change.IsEmpty ? "Nothing needs to be bound again."
             : run.Flags.IsOn(Restart) || !change.NeedsRestart ? "The member starts with it."
             : "The member starts with it, and uses it after: systemctl restart etcd");
         run.Terminal.Out.Flush();
         if (isGood && run.Flags.IsOn(Restart))
-            isRestarted = await ServiceRestart.RunAsync(change.MemberName, run);
+            isRestarted = await ServiceRestart.RunAsync(change.MemberName, change.IsRunning, run);
         run.Report(json => report.WriteTo(json.Member("changed", isSaved).Member("restarted", isRestarted)));
         run.ExitCode = isGood && isRestarted == run.Flags.IsOn(Restart) ? ExitCode.Success : ExitCode.Error;
     }
@@ -104,7 +116,8 @@ internal static class SecretCommand
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The word is not repeated, because it may be the secret itself.
-            throw new BootException($"cannot read the file for {name}: {InputFile.Reason(failure)}", "name a file, or - for standard input");
+            throw new BootException(
+                $"cannot read the file for {name}: {InputFile.Reason(failure)}", "name a file, or - for standard input");
         }
         if (secret.Length is 0 or > MostBytes)
         {

@@ -62,8 +62,8 @@ internal sealed class ServiceSettings
         // A variable of the unit wins over the config file's.
         if (_configFile is not null && !Service.Variables.ContainsKey(name))
             return _configFile;
-        SettingsFile? file =
-            _environmentFiles.LastOrDefault(each => each.Values.ContainsKey(name) || each.HasEmpty(name)) ?? _environmentFiles.LastOrDefault();
+        SettingsFile? file = _environmentFiles.LastOrDefault(each => each.Values.ContainsKey(name) || each.HasEmpty(name))
+            ?? _environmentFiles.LastOrDefault();
         return file is not null && MemberSettings.FindFlag(Service.Arguments, name) is null ? file : throw new BootException(
             $"the service gets {name} from a flag or from its unit, which this command does not change",
             $"set it to {value} there, and repeat this command before the member restarts");

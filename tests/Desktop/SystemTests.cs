@@ -137,6 +137,7 @@ public abstract class SystemTests(StandIn system)
     [InlineData("--memory-mlock")]
     [InlineData("--seal-keys")]
     [InlineData("rehearse")]
+    [InlineData("secret")]
     public void WhatNeedsLinux_IsRejectedByName(string argument)
     {
         ToolResult result = system.Run(OurProgram.Jit("etcd"), argument);

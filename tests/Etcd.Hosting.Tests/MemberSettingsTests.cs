@@ -83,10 +83,10 @@ public sealed class MemberSettingsTests : IDisposable
             "etcd.service.d/10.conf",
             "[Service]\nEnvironment=A=drop-in\nExecStart=\nExecStart=/usr/bin/etcd \\\n# no\n --a=${A} $DAEMON_ARGS\n");
 
-        var read = ServiceUnit.Read(unit, [_folder.Path], "host");
+        var read = ServiceUnit.Read(UnitFiles.Open(unit));
 
         Assert.Equal(["/usr/bin/etcd", "--a=file", "--b", "1 2"], read.Command);
-        Assert.Equal(("host", "/var/lib/my etcd"), (read.Variables["ETCD_NAME"], read.Variables["ETCD_DATA_DIR"]));
+        Assert.Equal((System.Net.Dns.GetHostName(), "/var/lib/my etcd"), (read.Variables["ETCD_NAME"], read.Variables["ETCD_DATA_DIR"]));
         Assert.Equal(("etcd", "/"), (read.User, read.WorkingDirectory));
     }
 

@@ -43,7 +43,7 @@ public sealed class ReferencePageTests
     {
         await using var page = new StringWriter();
         await page.WriteAsync("# etcd\n\nThe commands that set up a member, as `--help` describes them. The server has [its flags](../flags.md).\n");
-        foreach (string command in new[] { "init", "join", "adopt", "check", "rehearse" })
+        foreach (string command in new[] { "init", "join", "adopt", "check", "secret", "rehearse" })
         {
             await page.WriteAsync($"\n## etcd {command}\n\n```\n");
             await page.WriteAsync(await Joining.ManagedCluster.RunAsync(command, "--help"));

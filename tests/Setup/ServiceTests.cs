@@ -90,6 +90,36 @@ public sealed class ServiceTests
         fails /given/etcd check --config-file /srv/a/etcd.yaml; says 'could not unseal'
         """);
 
+    [Fact]
+    public void Check_WarnsOfAFileThatARebootDeletes_UnlessTheUnitDeclaresIt() => Run("""
+        install -d -o etcd /var/lib/etcd; openssl rand -hex 32 >key; install -o etcd -m 400 key /dev/shm/key
+        echo ETCD_ENCRYPTION_KEY=file:/dev/shm/key >$conf
+        /given/etcd check >said; says 'warning  a reboot deletes /dev/shm/key; '
+        drop_in RemoveIPC=yes; /given/etcd check >said; says 'RemoveIPC= does so at each stop'
+        printf '[Unit]\n%s\n' $(grep -o 'AssertPathExists=[^ ]*' said) >/etc/systemd/system/etcd.service.d/own.conf
+        /given/etcd check >said; says 'Found no problem'
+        """);
+
+    [Fact]
+    public void Check_BesideARunningMember_KnowsItsPortsFromOthers() => Run("""
+        mkdir a b; serve() { /given/etcd "$@" 2>log & until grep -q 'ready to serve' log; do kill -0 $!; sleep 0.1; done; rm log; }
+        serve --data-dir a; serve --data-dir b --listen-peer-urls http://127.0.0.1:2 --listen-client-urls http://127.0.0.1:1 \
+          --advertise-client-urls http://127.0.0.1:1
+        /given/etcd check -- --data-dir a
+        fails /given/etcd check -- --data-dir a --listen-metrics-urls http://127.0.0.1:1; says 'another process listens on 127.0.0.1:1'
+        fails /given/etcd check -- --data-dir a --listen-metrics-urls http://192.0.2.1:3; says 'not an address of this machine'
+        """);
+
+    [Fact]
+    public void Rehearse_NamesWhatOurPackageWouldRead_AndWhatWasEditedSinceTheStart() => Run("""
+        sed -i '/etcd.conf$/d' /lib/systemd/system/etcd.service; install -d -o etcd /var/lib/etcd; mkdir -p /var/tmp
+        ETCD_NAME=$(hostname) ETCD_DATA_DIR=/var/lib/etcd/default setpriv --reuid etcd --regid etcd --clear-groups /usr/bin/etcd 2>log &
+        until /given/etcdctl put key value; do kill -0 $!; done
+        echo ETCD_MAX_TXN_OPS=7 >/etc/default/etcd; echo ETCD_QUOTA_BACKEND_BYTES=1000000 >$conf
+        fails /given/etcd rehearse; says "failed.*ignores $conf.*ETCD_QUOTA_BACKEND_BYTES"; says 'warning.*other values.* max-txn-ops$'
+        grep -o 'mv /etc.*' said | sh; /given/etcd rehearse
+        """);
+
     internal static void Run(string script, params string[] tools) => ScratchMachine.Run(
         Path.GetDirectoryName(OurProgram.Native("etcd"))!,
         $$"""

@@ -20,6 +20,22 @@ public sealed class FileLockTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact, OnlyOn(OsKind.Linux, "/proc")]
+    public async Task Holder_WhileOtherLocksComeAndGo_IsAlwaysFound()
+    {
+        using IFile file = Open();
+        Assert.Null(RealFileSystem.Instance.FindLockHolder(FilePath));
+        Assert.True(file.TryLock(FileLockKind.FlockExclusive));
+        Task<int> misses = Task.Run(() => Enumerable.Range(0, 100).Count(_ => RealFileSystem.Instance.FindLockHolder(FilePath) is null));
+        while (!misses.IsCompleted)
+        {
+            IFile?[] others = [.. Enumerable.Range(0, 200).Select(name => RealFileSystem.Instance.TryOpenLocked($"{FilePath}{name}"))];
+            Array.ForEach(others, static other => other?.Dispose());
+        }
+
+        Assert.Equal(0, await misses);
+    }
+
     [Fact, SystemTest]
     public void OpenFile_Alone_TakesNoLock()
     {

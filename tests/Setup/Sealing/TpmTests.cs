@@ -68,14 +68,16 @@ public sealed class TpmTests
         echo typo | systemd-creds encrypt --with-key=host --name=bucket - /srv/bucket.cred
         echo LoadCredentialEncrypted=bucket:/srv/bucket.cred >>/etc/systemd/system/etcd.service.d/AWS_SECRET_ACCESS_KEY.conf
         sed -i s,%d/AWS_SECRET_ACCESS_KEY,%d/bucket, $conf
-        fails /given/etcdutl archive list s3://backups/a; says 'restart each member.*with-key=host --name=bucket - /srv/bucket.cred'
-        echo $secret | sh -c "$(grep -o 'systemd-creds .*cred' said)"; /given/etcdutl archive list s3://backups/a
+        fails /given/etcdutl archive list s3://backups/a; says 'restart each member.*etcd secret set bucket -'
+        fails sh -c 'echo other | /given/etcd secret set bucket -'; says 'Nothing was changed'
+        fails sh -c 'echo other | /given/etcd secret set VAULT_TOKEN -'; says 'denies the use'
+        echo $secret | /given/etcd secret set bucket -; /given/etcdutl archive list s3://backups/a
         echo broken >/srv/bucket.cred
         fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /srv/bucket.cred'
         """,
         RealTool.RequireFromConda("minio", "minio-server"), RealTool.RequireFromConda("vault", "vault"));
 
-    private static void Run(string script, params string[] tools) => ServiceTests.Run($$"""
+    internal static void Run(string script, params string[] tools) => ServiceTests.Run($$"""
         openssl rand -hex 16 >/etc/machine-id; openssl rand -hex 32 >key; mkdir tpm
         # As the kernel's resource manager does, this closes the sessions that the last program has left open.
         printf '#!/bin/sh\ntpm2 flushcontext -l -T $SYSTEMD_TPM2_DEVICE; exec /bin/systemd-creds "$@"' >wrapper

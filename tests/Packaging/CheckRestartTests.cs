@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Packaging;
 
-/// <summary>packaging/check-restart, when <c>etcd check</c> cannot try the running service.</summary>
+/// <summary>packaging/check-restart, when <c>etcd check</c> warns, or cannot try the running service.</summary>
 public sealed class CheckRestartTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
@@ -24,11 +24,17 @@ public sealed class CheckRestartTests : IDisposable
         Assert.Equal(exitCode, ExitCodeAfter(Assert.Throws<SettingsException>(() => ServerLaunch.FromUnit(unit)).Message));
     }
 
-    private int ExitCodeAfter(string cause)
+    [Fact]
+    public void Warning_IsShown_AndAllowsTheRestart() => Assert.Equal(
+        "etcd check warns: it is bound\n", RunWithCheck("echo '  warning  it is bound'; echo Found no other problem").Succeeded().Output);
+
+    private int ExitCodeAfter(string cause) => RunWithCheck($"cat <<'END'\ncannot check the service: {cause}\nEND\nexit 1\n").ExitCode;
+
+    private ToolResult RunWithCheck(string script)
     {
         File.CreateSymbolicLink(_folder.Combine("systemctl"), "/bin/true");
-        File.WriteAllText(_folder.Combine("check"), $"cat <<'END'\ncannot check the service: {cause}\nEND\nexit 1\n");
+        File.WriteAllText(_folder.Combine("check"), script);
         string[] command = [$"PATH={_folder.Path}:/usr/bin:/bin", Path.Combine(Packages.Sources, "check-restart"), "sh"];
-        return RealTool.Run("/usr/bin/env", command, directory: _folder.Path).ExitCode;
+        return RealTool.Run("/usr/bin/env", command, directory: _folder.Path);
     }
 }

@@ -120,6 +120,14 @@ public sealed class ServiceTests
         grep -o 'mv /etc.*' said | sh; /given/etcd rehearse
         """);
 
+    [Fact]
+    public void Programs_LookForNoLibraryInTheirOwnFolder() => Run("""
+        openssl rand -hex 32 >key; export LD_DEBUG=files
+        /given/etcd init --name a --address 127.0.0.1 --dir a --seal-keys --encryption-key file:key 2>said
+        /given/etcdctl pki check a 2>>said || true; unset LD_DEBUG
+        says 'file=libssl'; test -z "$(grep 'file=/given/lib' said)"
+        """);
+
     internal static void Run(string script, params string[] tools) => ScratchMachine.Run(
         Path.GetDirectoryName(OurProgram.Native("etcd"))!,
         $$"""

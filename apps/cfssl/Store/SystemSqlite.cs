@@ -35,7 +35,7 @@ internal static class SystemSqlite
     {
         nint library = 0;
         Assembly driver = typeof(SQLite3Provider_e_sqlite3).Assembly;
-        if (!Array.Exists(s_names, name => NativeLibrary.TryLoad(name, driver, searchPath: null, out library)))
+        if (!Array.Exists(s_names, name => NativeLibrary.TryLoad(name, out library)))
             return 0;
         // The driver asks for its own build of SQLite by the name of e_sqlite3.
         NativeLibrary.SetDllImportResolver(driver, (_, _, _) => library);

@@ -71,7 +71,7 @@ internal sealed class RunningMember
     {
         try
         {
-            if (_launch.Unit is null)
+            if (_launch.WorkingDirectory.Length == 0)
                 return await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken);
             string[] changes = ProcessId is { } id ? SettingsDrift.FindChanges(Options, new RunningProcess(id)) : [];
             return (await ServiceCheck.RunAsync(_launch, cancellationToken)).WithProblems(SettingsDrift.FindUnreadFiles(_launch))

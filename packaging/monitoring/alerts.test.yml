@@ -74,7 +74,7 @@ tests:
         values: 90x1700
       - series: etcd_server_quota_backend_bytes{instance="a"}
         values: 100x1700
-      - series: etcd_tls_certificate_not_after_seconds{instance="a", subject="CN=a"}
+      - series: etcd_expiry_timestamp_seconds{instance="a", what="vault-token"}
         values: 864000x1700
       - series: kube_cronjob_status_last_successful_time{cronjob="etcd-backup"}
         values: 0x1700
@@ -84,11 +84,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations: {summary: 'the database of a fills 90% of its quota; at 100 % etcd rejects writes'}
-      - alertname: EtcdCertificateExpires
+      - alertname: EtcdExpiresSoon
         eval_time: 24h
         exp_alerts:
-          - exp_labels: {severity: warning, instance: a, subject: CN=a}
-            exp_annotations: {summary: 'the certificate CN=a of a expires in 9.0 days'}
+          - exp_labels: {severity: warning, instance: a, what: vault-token}
+            exp_annotations: {summary: 'the vault-token of etcd member a expires in 9.0 days; run `etcdctl doctor`'}
       - {alertname: EtcdBackupMissing, eval_time: 25h}
       - alertname: EtcdBackupMissing
         eval_time: 27h
@@ -231,9 +231,8 @@ tests:
       - {series: 'etcd_tls_certificate_not_after_seconds{job="etcd", instance="a", subject="CN=a"}', values: 120+60x30}
       - {series: 'etcd_pki_renewal_failing{job="etcd", instance="a"}', values: 0x9 1x20}
       - {series: 'etcd_pki_overdue_clients{job="etcd", instance="a"}', values: 0x9 2x20}
-      - {series: 'etcd_pki_ca_expiring{job="etcd", instance="a"}', values: 0x9 1x20}
     alert_rule_test:
-      - {alertname: EtcdCertificateExpires, eval_time: 9m}
+      - {alertname: EtcdExpiresSoon, eval_time: 9m}
       - {alertname: EtcdCertificateRenewalFailing, eval_time: 14m}
       - alertname: EtcdCertificateRenewalFailing
         eval_time: 15m
@@ -245,11 +244,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: etcd, instance: a}
             exp_annotations: {summary: 'a client of etcd member a has not renewed its certificate; `etcdctl doctor` names it'}
-      - alertname: EtcdCaExpires
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: etcd}
-            exp_annotations: {summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'}
 
   - name: the members' own health checks find problems
     interval: 1m
@@ -257,6 +251,8 @@ tests:
       - series: 'etcd_health_problem_info{job="etcd", instance="a", check="encryption-key", level="error", summary="could not start again"}'
         values: 1x20
       - series: 'etcd_health_problem_info{job="etcd", instance="b", check="encryption-key", level="unknown", summary="cannot tell"}'
+        values: 1x20
+      - series: 'etcd_health_problem_info{instance="b", check="expiry", level="warning", summary="has a Vault token that expires on 2030-01-01"}'
         values: 1x20
       - series: 'etcd_health_problem_info{job="etcd", instance="c", check="quorum", level="error", summary="has no leader"}'
         values: 1x20

@@ -103,12 +103,12 @@ groups:
         annotations:
           summary: 'etcd member {{ $labels.instance }} rejects requests or disconnects clients: its memory for "{{ $labels.use }}" is full'
 
-      # Members with --ca-dir renew their certificates, and have the three alerts after this one instead.
-      - alert: EtcdCertificateExpires
-        expr: (etcd_tls_certificate_not_after_seconds - time()) / 86400 < 14 unless on (job, instance) etcd_pki_renewal_failing
+      # Certificates, CAs, Vault's token and more. What renews itself in time has no series.
+      - alert: EtcdExpiresSoon
+        expr: (etcd_expiry_timestamp_seconds - time()) / 86400 < 21
         labels: {severity: warning}
         annotations:
-          summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
+          summary: 'the {{ $labels.what }} of etcd member {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days; run `etcdctl doctor`'
 
       - alert: EtcdCertificateRenewalFailing
         expr: etcd_pki_renewal_failing > 0
@@ -123,12 +123,6 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'a client of etcd member {{ $labels.instance }} has not renewed its certificate; `etcdctl doctor` names it'
-
-      - alert: EtcdCaExpires
-        expr: max without (instance) (etcd_pki_ca_expiring) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'
 
       - alert: EtcdDatabaseDamaged
         expr: etcd_disk_database_damaged > 0
@@ -228,7 +222,7 @@ groups:
 
       - alert: EtcdAtRisk
         expr: >-
-          etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory"}
+          etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory", summary!~"has an? .* that expire. on [0-9-]+"}
           unless on (job, instance, summary) etcd_health_problem_delay_seconds
         for: 15m
         labels: {severity: warning}

@@ -1,5 +1,7 @@
+using Etcd.Archive.Stores.AzureBlob;
 using Etcd.Archive.Stores.Buckets;
 using Etcd.Archive.Stores.Folders;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Archive.Stores;
 
@@ -23,6 +25,23 @@ public static class ObjectStores
     /// <param name="warn">Called on any thread, when requests wait.</param>
     /// <inheritdoc cref="Check"/>
     public static IObjectStore OpenPatient(string url, Action<string> warn) => Open(url, s_timeLimit, warn: warn);
+
+    /// <summary>The store's credentials that tell when they expire, and are not renewed.</summary>
+    /// <param name="url">Empty without an archive.</param>
+    public static IEnumerable<Expiry> ListExpiries(string url)
+    {
+        try
+        {
+            bool isAzure = url.Length > 0 && ArchiveUrl.Parse(url.Trim()).Cloud == Cloud.Azure;
+            return !isAzure || AzureAccount.Read() is not { SasExpiry: { } end } account
+                ? []
+                : [new("azure-sas", "a SAS for its archive", end) { Cause = $"it is in {account.SecretName}", Fix = AzureAccount.SasFix }];
+        }
+        catch (ArchiveException)
+        {
+            return []; // The archive's own check reports that.
+        }
+    }
 
     internal static IObjectStore Open(string url, TimeSpan timeLimit, TimeProvider? clock = null, Action<string>? warn = null)
     {

@@ -36,24 +36,42 @@ public sealed partial class KeySources(Func<string, string?> environment)
     /// <param name="keys">Sources with commas between them; empty for none.</param>
     /// <param name="recovery">A public key's file; empty for none.</param>
     /// <exception cref="KeyException">A value is wrong.</exception>
-    public Keyring Open(string keys, string recovery = "") => Combine(Parse(keys), recovery);
+    public Keyring Open(string keys, string recovery = "")
+    {
+        List<IOperatorSource> sources = Parse(keys);
+        RecoverySource? second = ParseRecovery(recovery, sources);
+        second?.ReadKeyName();
+        return sources.Count == 0 ? Keyring.None : new Keyring(sources, second);
+    }
 
-    /// <summary>Also reads every key file, so that a mistake shows at this start and not at the one that needs the file.</summary>
+    /// <summary>Also reads every key file. One that cannot be used is left to <see cref="Keyring.FindUnusable"/>, because another
+    /// source may open the data.</summary>
     /// <param name="dataDirectories">Whoever gets these must not get a key with them.</param>
     /// <param name="warn">Is told what is unsafe, and its fix.</param>
-    /// <exception cref="KeyException">A value or a key file is wrong.</exception>
+    /// <exception cref="KeyException">A value is wrong, or no source can work.</exception>
     public Keyring OpenForMember(string keys, string recovery, IEnumerable<string> dataDirectories, Action<string, string> warn)
     {
         List<IOperatorSource> sources = Parse(keys);
-        if (sources is [KeyFileSource first, ..] && first.IsRecoveryKey())
+        if (sources is [KeyFileSource first, ..] && IsRecoveryKey(first))
         {
             throw Invalid.Key(
                 $"{first.Location} is a private recovery key, which a member uses only to open its data",
                 $"put a key for daily use before it: --encryption-key file:NEW.key,{first.Location}");
         }
+        RecoverySource? second = ParseRecovery(recovery, sources);
+        List<KeyException> failures = [];
         foreach (IOperatorSource source in sources)
-            source.Review(dataDirectories, warn);
-        return Combine(sources, recovery);
+        {
+            try
+            {
+                source.Review(dataDirectories, warn);
+            }
+            catch (KeyException failure)
+            {
+                failures.Add(failure);
+            }
+        }
+        return sources.Count == 0 ? Keyring.None : failures.Count == sources.Count ? throw failures[0] : new Keyring(sources, second);
     }
 
     /// <summary>Leaves out the files of private recovery keys, which a member needs only once.</summary>
@@ -74,16 +92,28 @@ public sealed partial class KeySources(Func<string, string?> environment)
         }
     }
 
-    private Keyring Combine(List<IOperatorSource> sources, string recovery)
+    private static bool IsRecoveryKey(KeyFileSource source)
+    {
+        try
+        {
+            return source.IsRecoveryKey();
+        }
+        catch (KeyException)
+        {
+            return false; // Whoever uses the source reports that.
+        }
+    }
+
+    private RecoverySource? ParseRecovery(string recovery, List<IOperatorSource> sources)
     {
         recovery = recovery.Trim();
         if (recovery.Length == 0)
-            return sources.Count == 0 ? Keyring.None : new Keyring(sources);
+            return null;
         if (sources.Count == 0)
             throw Invalid.Key("--encryption-recovery-key is set, and --encryption-key is not", "set --encryption-key, too");
         if (!recovery.StartsWith(KeyPath.Scheme, StringComparison.Ordinal))
             throw Invalid.Key("--encryption-recovery-key does not begin with file:", "write file:PATH, the path of an RSA public key");
-        return new Keyring(sources, new RecoverySource(KeyPath.Resolve(recovery, environment)));
+        return new RecoverySource(KeyPath.Resolve(recovery, environment));
     }
 
     private List<IOperatorSource> Parse(string keys)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Etcd.Cryptography;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Threading;
 
 namespace Etcd.Encryption;
@@ -24,6 +25,9 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
     public string? Location => IsEmpty ? null : sources[0].Location;
 
     public bool HasRecoveryKey => recovery is not null;
+
+    /// <summary>Whether a start may succeed although a source cannot be used.</summary>
+    public bool HasSeveralSources => sources.Count > 1 || HasRecoveryKey;
 
     /// <summary>What new files are encrypted with; null leaves them plain.</summary>
     public DataKey? Current => _current;
@@ -50,6 +54,48 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
         Check(key.Envelope, "a new data key", cancellationToken);
         return _opened[key.Id] = key;
     }
+
+    /// <summary>The data key that a starting member writes with: a new one if it has none, or if the operator's keys have changed.
+    /// </summary>
+    /// <param name="stored">The key that it has written with, and has opened again. It stays while a source that wraps cannot be used.
+    /// </param>
+    /// <exception cref="KeyException">No source opens the stored key any more, or there is none and a new one cannot be made.</exception>
+    public DataKey KeepOrCreate(DataKey? stored, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return stored is not null && IsUpToDate(stored) ? stored : Create(now, cancellationToken);
+        }
+        catch (KeyException) when (stored is not null && HasSeveralSources)
+        {
+            Check(stored.Envelope, "this member's data", cancellationToken);
+            return stored;
+        }
+    }
+
+    /// <summary>Asks each of several sources whether it can be used. A lone source is not asked, because <see cref="Check"/> does that.
+    /// </summary>
+    public List<UnusableSource> FindUnusable(CancellationToken cancellationToken)
+    {
+        ThreadRules.AssertMayBlock("a key source is asked");
+        List<UnusableSource> found = [];
+        foreach (IKeySource source in (sources.Count > 1 ? sources : []).Append(recovery).OfType<IKeySource>())
+        {
+            try
+            {
+                source.Probe(cancellationToken);
+            }
+            catch (KeyException failure)
+            {
+                found.Add(new(source.Location, Wrapping.Contains(source), failure));
+            }
+        }
+        return found;
+    }
+
+    /// <inheritdoc cref="IKeySource.Renew"/>
+    public IReadOnlyList<Expiry> Renew(CancellationToken cancellationToken) =>
+        [.. sources.SelectMany(source => source.Renew(cancellationToken)).DistinctBy(static one => (one.What, one.Cause, one.Fix))];
 
     /// <summary>The data key of a file. The sources are asked once for each.</summary>
     /// <param name="header">As <see cref="DataKey.Header"/>.</param>
@@ -102,7 +148,9 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
             }
             catch (KeyException failure)
             {
-                unusable ??= failure; // Another source may have a key, too.
+                // Another source may have the key, too. If none has, a start waits for one that may come back.
+                if (unusable is null || (unusable.Error != KeyError.Unavailable && failure.Error == KeyError.Unavailable))
+                    unusable = failure;
             }
         }
         throw unusable ?? new KeyException(

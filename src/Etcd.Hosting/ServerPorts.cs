@@ -44,6 +44,7 @@ internal sealed class ServerPorts(
 
     // Each is set by one phase, for the later ones.
     private Reserved _reserved = null!;
+    private KeyRenewal _renewal = null!;
     private ClientPort _clients = null!;
 
     public async Task<MemberSurroundings> ReserveAsync(MemberOptions setup)
@@ -51,6 +52,8 @@ internal sealed class ServerPorts(
         Lifetime lifetime = run.Lifetime;
         StartReport.Write(options, setup, log);
         Keyring keys = EncryptionSetup.OpenKeys(options, log);
+        _renewal = new KeyRenewal(keys, run.Stopping);
+        run.Jobs.Start(lifetime, "renewal of Vault's token", _renewal.RunAsync);
         setup = setup with
         {
             Keys = keys,
@@ -155,8 +158,9 @@ internal sealed class ServerPorts(
         FeatureGates.Measure(_registry, options);
         ComparedSettings.Measure(_registry, options, member.Tokens.Kind);
         MemberMetrics.Sample(_registry, member);
-        var expiry = new CertificateExpiry(both, _registry, log, TimeProvider.System) { IsManaged = certificates is not null };
+        var expiry = new CertificateExpiry(both, _registry, TimeProvider.System) { IsManaged = certificates is not null };
         run.Jobs.Start(run.Lifetime, "certificate expiry", expiry.RunAsync);
+        DeclareExpiries(() => certificates is null ? CertificateExpiry.List(both) : Expiries.OfCas(certificates.Authority));
         EtcdApi api = run.Lifetime.Own(NewApi(member, options, policies, expiry, certificates, inviter, _registry, log));
         certificates?.Measure(_registry, api.Http.AdminMetrics);
         CallerMetrics.Register(both, api.Http.AdminMetrics);
@@ -168,6 +172,15 @@ internal sealed class ServerPorts(
         GrpcHost host = NewHost(api, gate, member, options, _reserved.Sockets, policies.Client, _reserved.Traces, _registry, log);
         passwords?.AddTo(host, options, run.Lifetime, log);
         return new ClientPort(host, api, console, member, run.Options.RequestTimeout);
+    }
+
+    private void DeclareExpiries(Func<IEnumerable<Expiry>> ofCertificates)
+    {
+        Expiry[] ofArchive = [.. ObjectStores.ListExpiries(options.ArchiveUrl)];
+        var expiries = new Expiries(
+            () => [.. _renewal.Expiries, .. ofArchive, .. ofCertificates()], TimeProvider.System, log.For("expiry"));
+        expiries.Declare(_registry, run.Member.Health, _renewal.RefreshAsync);
+        run.Jobs.Start(run.Lifetime, "warnings of what expires", expiries.RunAsync);
     }
 
     private static TransportPolicies LoadPolicies(ServerOptions options, MemberOptions setup, Logger log)

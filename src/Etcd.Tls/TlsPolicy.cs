@@ -102,6 +102,12 @@ public sealed class TlsPolicy : IDisposable
         }
     }
 
+    /// <summary>The certificates that follow our own in their files.</summary>
+    internal IEnumerable<(string Flag, X509Certificate2 Certificate)> Intermediates =>
+        (_identity?.Current.Intermediates ?? []).Select(link => (Flag: Settings.Flag("cert-file"), Link: link))
+            .Concat((_dialIdentity?.Current.Intermediates ?? []).Select(link => (Flag: Settings.Flag("client-cert-file"), Link: link)))
+            .DistinctBy(static one => one.Link);
+
     /// <summary>Certificates of callers that were accepted.</summary>
     internal IEnumerable<X509Certificate2> Callers => _verifier.Callers.Select(static caller => caller.Certificate);
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Encryption.Sources.Files;
+using Etcd.TestKit;
 
 namespace Etcd.Encryption.Sources.Tests;
 
@@ -146,6 +147,36 @@ public sealed class KeyFileTests : SourceTests
         Assert.Collection(
             warnings, static one => Assert.StartsWith("every user", one, StringComparison.Ordinal),
             static one => Assert.Contains("is inside", one, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void OpenForMember_AnySourceButOneHasVanished_KeepsTheDataKey_AndNamesThatSource()
+    {
+        using var rsa = RSA.Create();
+        rsa.ImportFromPem(s_private);
+        string key = Write("key", Hex), recovery = Write("public", rsa.ExportSubjectPublicKeyInfoPem());
+        string gone = $"file:{Folder.Combine("gone")}", down = "vault:transit/etcd";
+        Variables["VAULT_ADDR"] = $"http://127.0.0.1:{Ports.Next()}";
+        DataKey stored = Create(key, recovery);
+        CancellationToken token = TestContext.Current.CancellationToken;
+        Keyring Open(string keys, string second) => Sources.OpenForMember(keys, second, [], static (_, _) => { });
+        void AssertStarts(string keys, string second, string unusable, bool wraps)
+        {
+            using Keyring ring = Open(keys, second);
+            Assert.Equal(stored.Id, ring.KeepOrCreate(ring.Open(stored.Header.Span, "db", token), default, token).Id);
+            Assert.Equal([(unusable, wraps)], ring.FindUnusable(token).Select(static source => (source.Location, source.Wraps)));
+        }
+
+        AssertStarts($"{key},{gone}", recovery, gone, wraps: false);
+        AssertStarts($"{gone},{key}", recovery, gone, wraps: true);
+        AssertStarts($"{key},{down}", recovery, down, wraps: false);
+        AssertStarts($"{down},{key}", recovery, down, wraps: true);
+        AssertStarts(key, gone, gone, wraps: true);
+        AssertFails(KeyError.Invalid, "does not exist", () => Open(gone, ""));
+        AssertFails(KeyError.Invalid, "does not exist", () => Open(key, gone).KeepOrCreate(stored: null, default, token));
+        // A start waits for the source that may come back.
+        AssertFails(KeyError.Unavailable, "cannot be reached", () => Open($"{gone},{down}", "").Check(
+            stored.Envelope with { Keys = [new WrappedKey(down, [1])] }, "db", token));
     }
 
     private void AssertGolden(string name, string wrapped)

@@ -14,24 +14,15 @@ public sealed class CertificateExpiryTests : IDisposable
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);
 
     [Fact]
-    public void Look_NearTheEnd_WarnsOnceADay()
+    public void Warnings_NearTheEnd_NameTheCertificate()
     {
         TestPair pair = _pki.Issue("soon", ends: TimeSpan.FromDays(40));
         using TlsPolicy policy = TlsPolicy.Load(new TlsSettings { CertFile = pair.Cert, KeyFile = pair.Key, TrustedCaFile = _pki.CaFile }, Logger.None, _clock);
-        var sink = new LogLines();
-        Logger log = sink.Log;
-        var expiry = new CertificateExpiry([policy], new MetricRegistry(), log, _clock);
-        expiry.Look();
-        Assert.Empty(sink.All);
+        var expiry = new CertificateExpiry([policy], new MetricRegistry(), _clock);
         Assert.Empty(expiry.Warnings());
         _clock.Advance(TimeSpan.FromDays(11));
-        expiry.Look();
-        expiry.Look();
-        Assert.Contains("certificate=CN=soon kind=own flag=--cert-file", Assert.Single(sink.All), StringComparison.Ordinal);
         Assert.Contains("own certificate \"CN=soon\" (--cert-file) expires on", Assert.Single(expiry.Warnings()), StringComparison.Ordinal);
-        _clock.Advance(TimeSpan.FromDays(1));
-        expiry.Look();
-        Assert.Equal(2, sink.All.Count);
+        Assert.Equal("own-certificate", Assert.Single(CertificateExpiry.List([policy]), one => one.NeedsAction(_clock.GetUtcNow())).What);
         // A renewed certificate ends the warnings, without a restart.
         _pki.Replace(pair, _pki.Issue("soon", ends: TimeSpan.FromDays(300)));
         Assert.Empty(expiry.Warnings());
@@ -43,7 +34,7 @@ public sealed class CertificateExpiryTests : IDisposable
         using var kubeadm = new TestPki("etcd-ca");
         TestPair pair = kubeadm.Issue("node", ends: TimeSpan.FromDays(9));
         using TlsPolicy policy = TlsPolicy.Load(new TlsSettings { CertFile = pair.Cert, KeyFile = pair.Key }, Logger.None, _clock);
-        string warning = Assert.Single(new CertificateExpiry([policy], new MetricRegistry(), Logger.None, _clock).Warnings());
+        string warning = Assert.Single(new CertificateExpiry([policy], new MetricRegistry(), _clock).Warnings());
         Assert.Contains("kubeadm certs renew etcd-server", warning, StringComparison.Ordinal);
     }
 
@@ -55,7 +46,7 @@ public sealed class CertificateExpiryTests : IDisposable
         using HttpClient caller = host.NewClient(_pki, client);
         await caller.GetStringAsync("/", TestContext.Current.CancellationToken);
         var registry = new MetricRegistry();
-        var expiry = new CertificateExpiry([host.Policy], registry, Logger.None, TimeProvider.System);
+        var expiry = new CertificateExpiry([host.Policy], registry, TimeProvider.System);
         expiry.Look();
         string metrics = Print(registry);
         Assert.Matches("kind=\"own\",serial=\"[0-9]+\",side=\"client\",subject=\"CN=server\"", metrics);

@@ -78,8 +78,8 @@ public sealed partial class MonitoringTests : IDisposable
         // Only a member with an alarm, with a slow part, with --ca-dir or with TLS has these.
         Assert.Equal(
             [
-                "etcd_debugging_server_alarms", "etcd_health_problem_delay_seconds", "etcd_pki_ca_expiring", "etcd_pki_overdue_clients",
-                "etcd_pki_renewal_failing", "etcd_tls_certificate_not_after_seconds",
+                "etcd_debugging_server_alarms", "etcd_expiry_timestamp_seconds", "etcd_health_problem_delay_seconds",
+                "etcd_pki_overdue_clients", "etcd_pki_renewal_failing",
             ],
             missing.Order(StringComparer.Ordinal));
     }

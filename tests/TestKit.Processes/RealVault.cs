@@ -34,13 +34,12 @@ public sealed class RealVault(ServerProcess process, string address, string auth
         return new RealVault(process, $"https://{host}", folder.Combine("vault-ca.pem"), process.Log.Split("Unseal Key: ")[1].Split()[0]);
     }
 
-    /// <summary>As root.</summary>
-    public async Task<JsonNode?> PostAsync(string path, JsonObject? body = null)
+    public async Task<JsonNode?> PostAsync(string path, JsonObject? body = null, string token = RootToken)
     {
         using X509Certificate2 trusted = X509CertificateLoader.LoadCertificateFromFile(authority);
         using var handler = new SocketsHttpHandler { UseProxy = false };
         handler.SslOptions.RemoteCertificateValidationCallback = ServerCertificateCheck.By(new CertificatePool([trusted]));
-        using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Vault-Token", RootToken } } };
+        using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Vault-Token", token } } };
         using var content = new StringContent((body ?? []).ToJsonString());
         using HttpResponseMessage response = await http.PostAsync(new Uri($"{address}/v1/{path}"), content);
         string text = await response.Content.ReadAsStringAsync();

@@ -11,6 +11,8 @@ internal sealed class AzureAccount
 {
     public const string CaVariable = "REQUESTS_CA_BUNDLE";
 
+    public const string SasFix = "set a new SAS and restart the members one at a time, or use an identity, whose tokens are renewed";
+
     private const string ConnectionString = "AZURE_STORAGE_CONNECTION_STRING", PublicSuffix = "core.windows.net";
 
     private AzureAccount(Setting name, Setting endpoint, Setting key, Setting sas, string scheme, string suffix)

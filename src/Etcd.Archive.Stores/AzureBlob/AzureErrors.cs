@@ -44,8 +44,7 @@ internal sealed class AzureErrors(BucketPlace place, AzureAccount? account) : Bu
             $"{Server} has no container {place.Bucket}",
             $"correct the name, or create it: az storage container create --name {place.Bucket}"),
         (_, HttpStatusCode.Forbidden) when account?.SasExpiry is { } expiry && expiry <= place.Clock.GetUtcNow() => Unavailable(
-            $"{account.SecretName} expired at {expiry:u}",
-            "set a new SAS and restart the members one at a time, or use an identity, whose tokens are renewed"),
+            $"{account.SecretName} expired at {expiry:u}", AzureAccount.SasFix),
         ("KeyBasedAuthenticationNotPermitted", _) => Unavailable(
             $"{Server} does not allow access with the account's keys: {status}", "remove the key or SAS, and use an identity"),
         ("AuthenticationFailed" or "InvalidAuthenticationInfo", _) or (_, HttpStatusCode.Unauthorized) => Unavailable(

@@ -32,6 +32,11 @@ public sealed class CertificatePool
 
     public bool IsEmpty => _bySubject.Count == 0;
 
+    /// <summary>When the last of those expires that are named as the issuer of one of the certificates; null if none is.</summary>
+    public DateTime? EndOfIssuers(IEnumerable<X509Certificate2> shown) => shown
+        .SelectMany(certificate => _bySubject.GetValueOrDefault(KeyOf(certificate.IssuerName.RawData)) ?? [])
+        .Max(static issuer => (DateTime?)issuer.NotAfter);
+
     /// <summary>Reads the certificates of PEM texts. As in Go, other blocks and damaged ones are skipped.</summary>
     public static CertificatePool FromPem(IEnumerable<string> texts)
     {

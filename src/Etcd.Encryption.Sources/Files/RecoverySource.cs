@@ -1,16 +1,9 @@
 namespace Etcd.Encryption.Sources.Files;
 
 /// <summary>The public half of the recovery key: it wraps, and opens nothing.</summary>
-internal sealed class RecoverySource : IKeySource
+internal sealed class RecoverySource(string path) : IKeySource
 {
-    private readonly SecretFile _file;
-
-    /// <exception cref="KeyException">The file holds no usable key.</exception>
-    public RecoverySource(string path)
-    {
-        _file = new SecretFile(path, "the recovery key file", "check the path, or copy the file from another member");
-        Read();
-    }
+    private readonly SecretFile _file = new(path, "the recovery key file", "check the path, or copy the file from another member");
 
     public string Location => KeyPath.Scheme + _file.Path;
 

@@ -4,10 +4,12 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Etcd.Cryptography.Certificates;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Networking.Dialling;
 
 namespace Etcd.Encryption.Sources.Vault;
@@ -38,7 +40,11 @@ internal sealed class VaultClient
         }
         if (int.TryParse(Variable("VAULT_MAX_RETRIES"), CultureInfo.InvariantCulture, out int count))
             _maxRetries = count;
-        TokenFile = tokenFile is null ? null : new SecretFile(tokenFile, "Vault's token file", "check the path, and that Vault Agent runs");
+        TokenFile = tokenFile is null ? null
+            : new SecretFile(KeyPath.Resolve(tokenFile, environment), "Vault's token file", "check the path, and that Vault Agent runs")
+            {
+                Credential = KeyPath.CredentialIn(tokenFile),
+            };
     }
 
     public Uri Address { get; }
@@ -48,18 +54,31 @@ internal sealed class VaultClient
     /// <summary>A proxy such as Vault Agent may add one.</summary>
     public bool HasToken => TokenFile is not null || Variable("VAULT_TOKEN").Length > 0;
 
+    /// <summary>Of the certificate that the last call had; null without one.</summary>
+    public Expiry? OwnCertificateExpiry { get; private set; }
+
+    /// <summary>Of the CA in <c>VAULT_CACERT</c> that the last call relied on; null without one.</summary>
+    public Expiry? CaExpiry { get; private set; }
+
+    /// <inheritdoc cref="Call"/>
+    public VaultResponse Get(string path, CancellationToken cancellationToken) => Call(path, body: null, cancellationToken);
+
+    /// <inheritdoc cref="Call"/>
+    public VaultResponse Post(string path, string field, string value, CancellationToken cancellationToken) => Call(
+        path, JsonSerializer.SerializeToUtf8Bytes(new() { [field] = value }, VaultJson.Default.DictionaryStringString), cancellationToken);
+
     /// <summary>Repeats a call that meets a busy server or a cut connection, as Vault's own client does. No attempt begins after the
     /// timeout.</summary>
     /// <param name="path">Below <c>/v1/</c>.</param>
     /// <exception cref="KeyException">There is no response.</exception>
-    public VaultResponse Post(string path, string field, string value, CancellationToken cancellationToken)
+    private VaultResponse Call(string path, byte[]? body, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
         for (int retry = 1; ; retry++)
         {
             try
             {
-                VaultResponse response = PostOnce(path, field, value, cancellationToken);
+                VaultResponse response = CallOnce(path, body, cancellationToken);
                 if (!response.IsBusy || !TryPause(retry, response.RetryAfter))
                     return response;
             }
@@ -84,10 +103,9 @@ internal sealed class VaultClient
 
     public override string ToString() => $"Vault at {Address.Scheme}://{Address.Authority}";
 
-    private VaultResponse PostOnce(string path, string field, string value, CancellationToken cancellationToken)
+    private VaultResponse CallOnce(string path, byte[]? body, CancellationToken cancellationToken)
     {
         string token = ReadToken();
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(new() { [field] = value }, VaultJson.Default.DictionaryStringString);
         using SocketsHttpHandler handler = OutgoingHttp.NewHandler(ReadCas());
         handler.SslOptions.ClientCertificateContext = ReadOwnCertificate();
         using var http = new HttpClient(handler) { Timeout = _timeout, MaxResponseContentBufferSize = MostResponseBytes };
@@ -114,10 +132,11 @@ internal sealed class VaultClient
 
     private string Variable(string name) => _environment(name)?.Trim() ?? "";
 
-    private HttpResponseMessage Send(HttpClient http, Uri url, string token, byte[] body, CancellationToken cancellationToken)
+    private HttpResponseMessage Send(HttpClient http, Uri url, string token, byte[]? body, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = new ByteArrayContent(body) };
-        request.Content.Headers.ContentType = new("application/json");
+        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, url);
+        if (body is not null)
+            request.Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
         AddHeader(request, "X-Vault-Request", "true");
         AddHeader(request, "X-Vault-Token", token);
         AddHeader(request, "X-Vault-Namespace", Variable("VAULT_NAMESPACE"));
@@ -152,7 +171,7 @@ internal sealed class VaultClient
             request.Headers.Add(name, value);
     }
 
-    private string ReadToken()
+    public string ReadToken()
     {
         if (TokenFile is null)
             return Variable("VAULT_TOKEN");
@@ -168,9 +187,20 @@ internal sealed class VaultClient
         string name = Variable("VAULT_CACERT").Length > 0 ? "VAULT_CACERT" : "VAULT_CAPATH";
         try
         {
-            return Variable(name) is { Length: > 0 } path
-                ? ServerCertificateCheck.By(OutgoingHttp.ReadCas(path, SearchOption.AllDirectories))
-                : null;
+            if (Variable(name) is not { Length: > 0 } path)
+                return null;
+            CertificatePool trusted = OutgoingHttp.ReadCas(path, SearchOption.AllDirectories);
+            RemoteCertificateValidationCallback check = ServerCertificateCheck.By(trusted);
+            return (sender, certificate, chain, errors) =>
+            {
+                X509Certificate2[] shown = [.. new[] { certificate }.OfType<X509Certificate2>(), .. chain?.ChainPolicy.ExtraStore ?? []];
+                CaExpiry = trusted.EndOfIssuers(shown) is not { } end ? null : new("vault-ca", "a CA for Vault", end)
+                {
+                    Cause = $"it is in {name}={path}",
+                    Fix = "add the CA of Vault's next certificate there; it is read at each call",
+                };
+                return check(sender, certificate, chain, errors);
+            };
         }
         catch (AuthenticationException failure)
         {
@@ -183,7 +213,16 @@ internal sealed class VaultClient
     {
         try
         {
-            return ReadPem("VAULT_CLIENT_CERT") is { } chain ? OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain) : null;
+            if (ReadPem("VAULT_CLIENT_CERT") is not { } chain)
+                return null;
+            SslStreamCertificateContext own = OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain);
+            DateTime end = own.IntermediateCertificates.Append(own.TargetCertificate).Min(static one => one.NotAfter);
+            OwnCertificateExpiry = new("vault-client-certificate", "a client certificate for Vault", end)
+            {
+                Cause = $"it is in VAULT_CLIENT_CERT={Variable("VAULT_CLIENT_CERT")}",
+                Fix = "issue it again and replace the files; they are read at each call",
+            };
+            return own;
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {

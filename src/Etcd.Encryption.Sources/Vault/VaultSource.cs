@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Etcd.Encryption.Sources.Files;
-using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Encryption.Sources.Vault;
 
@@ -11,10 +10,11 @@ internal sealed partial class VaultSource : IOperatorSource
     public const string Scheme = "vault:";
 
     /// <summary>Well-formed, and made by no key.</summary>
-    private const string Probe = "vault:v1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+    private const string ProbeText = "vault:v1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
     private readonly string _mount, _key;
     private readonly VaultClient _vault;
+    private readonly VaultToken _token;
 
     public VaultSource(string text, Func<string, string?> environment)
     {
@@ -26,20 +26,29 @@ internal sealed partial class VaultSource : IOperatorSource
                 "write vault:transit/etcd, with the address in VAULT_ADDR, and the token in VAULT_TOKEN or in the file");
         }
         (_mount, _key) = (parts["mount"].Value, parts["key"].Value);
-        _vault = new VaultClient(environment, parts["file"].Success ? KeyPath.Resolve(parts["file"].Value, environment) : null);
+        _vault = new VaultClient(environment, parts["file"].Success ? parts["file"].Value : null);
+        _token = new VaultToken(_vault);
     }
 
     public string Location => $"{Scheme}{_mount}/{_key}";
 
     public string ReadKeyName() => Location;
 
+    public void Probe(CancellationToken cancellationToken)
+    {
+        if (Decrypt(ProbeText, cancellationToken) is var probe && (IsKeyMissing(probe) || !(probe.Status == 400 || probe.IsRsaFailure)))
+            throw Explain(probe);
+    }
+
+    public IEnumerable<Expiry> Renew(CancellationToken cancellationToken) =>
+        new[] { _token.Renew(cancellationToken), _vault.OwnCertificateExpiry, _vault.CaExpiry }.OfType<Expiry>();
+
     public WrappedKey Wrap(byte[] dataKey, CancellationToken cancellationToken)
     {
         // If its policy allows, Vault creates a key that it is asked to encrypt with, so a typing error would go unnoticed.
-        if (Decrypt(Probe, cancellationToken) is var probe && (IsKeyMissing(probe) || !(probe.Status == 400 || probe.IsRsaFailure)))
-            throw Explain(probe);
+        Probe(cancellationToken);
         VaultResponse response = _vault.Post($"{_mount}/encrypt/{_key}", "plaintext", Convert.ToBase64String(dataKey), cancellationToken);
-        return new WrappedKey(Location, Encoding.ASCII.GetBytes(response.Ciphertext ?? throw Explain(response)));
+        return new WrappedKey(Location, Encoding.ASCII.GetBytes(response.Data?.Ciphertext ?? throw Explain(response)));
     }
 
     public byte[]? TryUnwrap(WrappedKey wrapped, CancellationToken cancellationToken)
@@ -50,7 +59,7 @@ internal sealed partial class VaultSource : IOperatorSource
         VaultResponse response = Decrypt(Encoding.ASCII.GetString(wrapped.Bytes), cancellationToken);
         bool isOtherKey = response.Says("message authentication failed") || response.Says("too new") || response.IsRsaFailure
             || (response.Says("too old") && wrapped.KeyName != Location);
-        return response.Plaintext ?? (isOtherKey ? null : throw Explain(response));
+        return response.Data?.Plaintext ?? (isOtherKey ? null : throw Explain(response));
     }
 
     public void Review(IEnumerable<string> dataDirectories, Action<string, string> warn)
@@ -71,20 +80,20 @@ internal sealed partial class VaultSource : IOperatorSource
 
     private KeyException Explain(VaultResponse response)
     {
-        string said = $"HTTP {response.Status}{(response.Errors.Length > 0 ? ": " : "")}{response.Errors}";
+        string said = response.Said;
         string policy = $"{Rule("encrypt")} {Rule("decrypt")}";
         string Rule(string action) => $"path \"{_mount}/{action}/{_key}\" {{ capabilities = [\"update\"] }}";
         return response.Status switch
         {
             503 when response.Says("sealed") => new(KeyError.Unavailable, $"{_vault} is sealed", "unseal it: vault operator unseal"),
-            // 412: a replica that has not caught up. 472 and 473: a standby.
-            >= 500 or 408 or 412 or 429 or 472 or 473 =>
+            _ when response.IsOutOfService =>
                 new(KeyError.Unavailable, $"{_vault} cannot serve requests ({said})", "check it with: vault status"),
             401 or 403 when !_vault.HasToken => Invalid.Key(
                 $"{_vault} needs a token for {Location}", $"set VAULT_TOKEN, or write {Location}?token-file=PATH"),
             401 or 403 => Invalid.Key(
                 $"{_vault} denies the use of {Location} ({said})",
-                SystemdCredential.CompleteFix($"in VAULT_TOKEN or a file, give a token that has not expired and has the policy {policy}")),
+                $"the token needs the policy {policy}. If it has expired, which can happen while its member is stopped, "
+                + _token.FixFor(data: null)),
             404 => Invalid.Key(
                 $"{_vault} has no transit engine at {_mount}/ ({said})",
                 $"check the name and VAULT_NAMESPACE; for a new engine, run vault secrets enable -path={_mount} transit"),

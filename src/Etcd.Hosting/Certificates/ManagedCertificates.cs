@@ -21,6 +21,9 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
 
     public CertificateServices Services => managed.Services;
 
+    /// <inheritdoc cref="CertificateKeeper.Authority"/>
+    public ClusterAuthority? Authority => _keeper.Authority;
+
     private IReadOnlyList<OverdueClient> OverdueClients => managed.OverdueClients;
 
     /// <summary>For <c>/readyz?verbose</c>, whose callers need not be root: without names and addresses of clients.</summary>

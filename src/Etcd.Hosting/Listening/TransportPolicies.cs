@@ -119,7 +119,7 @@ internal sealed class TransportPolicies : IDisposable
             : "if that is a member, one of the two has missed a rotation of the CAs; etcdctl doctor says which one to replace",
     };
 
-    private static IEnumerable<TlsSettings> SidesWithFiles(ServerOptions options)
+    public static IEnumerable<TlsSettings> SidesWithFiles(ServerOptions options)
     {
         if (PeerSettings(options) is { HasCertificate: true } peer)
             yield return peer;

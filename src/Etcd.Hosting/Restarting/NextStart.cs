@@ -119,6 +119,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         }
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
+        Health.Expiries.Warn(next, keys, log, cancellationToken);
         try
         {
             StoredKeys.Open(RealFileSystem.Instance, next.Member with { Keys = keys }, readsDatabase: !IsRunning, cancellationToken);

@@ -18,7 +18,18 @@ internal static class EncryptionChecks
 
     private static IEnumerable<HealthProblem> OfKey(KeyRotation rotation)
     {
-        if (rotation.KeyProblem is { } problem)
+        IReadOnlyList<UnusableSource> unusable = rotation.UnusableSources;
+        foreach (UnusableSource source in unusable)
+        {
+            string summary = source.Wraps ? "cannot use a key source that new data keys need" : "cannot use one of its key sources";
+            yield return new(HealthLevel.Warning, summary)
+            {
+                Cause = source.Failure.Message,
+                Fix = source.Wraps ? source.Failure.Fix
+                    : $"if no backup needs it, remove {source.Location} from --encryption-key. Otherwise, {source.Failure.Fix}",
+            };
+        }
+        if (rotation.KeyProblem is { } problem && (problem.PreventsStart || !unusable.Any(static source => source.Wraps)))
         {
             yield return problem.PreventsStart
                 ? Describe(HealthLevel.Error, "could not start again: its encryption key is missing, wrong or out of reach", problem)

@@ -67,6 +67,9 @@ internal sealed class KeyRotation : IDisposable
     /// <summary>Of the last check of the operator's key. Any thread.</summary>
     public EncryptionProblem? KeyProblem => _keyProblem;
 
+    /// <inheritdoc cref="KeyCheck.Unusable"/>
+    public IReadOnlyList<UnusableSource> UnusableSources => _check.Unusable;
+
     /// <summary>The key's source, or the disk, has kept the loop from checking the key. Any thread.</summary>
     public bool IsCheckOverdue => _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) > 3 * s_checkInterval;
 
@@ -100,6 +103,8 @@ internal sealed class KeyRotation : IDisposable
     {
         _log.Info("encrypting the member's files", ("key", _keys.Location!), ("data-key", _status.Key.Id));
         _loop.Start(Step);
+        if (_keys.HasSeveralSources)
+            _ = CheckKeyAsync(); // The start has not needed all of them.
         _loop.Wake();
     }
 

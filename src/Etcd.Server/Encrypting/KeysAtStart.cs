@@ -27,14 +27,14 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
     /// the others have another key.</exception>
     public async Task ChooseAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
     {
-        if (_keys.IsEmpty || (_keys.Current is { } present && _keys.IsUpToDate(present)))
+        if (_keys.IsEmpty)
             return;
         if (_keys.Current is null)
         {
             await RejectIfAnyCannotDecryptAsync([.. others], cancellationToken);
             await RejectIfTheKeyIsAnotherAsync(others, cancellationToken);
         }
-        _keys.Use(_keys.Create(clock.GetUtcNow(), cancellationToken));
+        _keys.Use(_keys.KeepOrCreate(_keys.Current, clock.GetUtcNow(), cancellationToken));
     }
 
     // One member with a wrong key must not keep out those with the right one.

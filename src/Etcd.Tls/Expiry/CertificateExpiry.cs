@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Logging;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Metrics;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Names;
@@ -8,8 +8,8 @@ using Etcd.Pki.Signing;
 
 namespace Etcd.Tls;
 
-/// <summary>Watches when the certificates in use end: our own, the CAs' and the ones that callers have shown. A metric each, and from 30
-/// days before the end a warning a day that says what to do.</summary>
+/// <summary>Lists when the certificates in use end: our own, their intermediates, the CAs' and the ones that callers have shown. Each has
+/// a series of a metric.</summary>
 public sealed class CertificateExpiry
 {
     /// <summary>Callers beyond these, the ones that end last, are not shown: each is a series that scrapers keep.</summary>
@@ -17,30 +17,40 @@ public sealed class CertificateExpiry
 
     private static readonly TimeSpan s_soon = TimeSpan.FromDays(30);
     private static readonly TimeSpan s_look = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_repeat = TimeSpan.FromDays(1);
 
     private readonly IReadOnlyList<TlsPolicy> _policies;
     private readonly MetricFamily<Gauge> _gauge;
-    private readonly Logger _log;
     private readonly TimeProvider _clock;
-    private readonly Dictionary<string, DateTimeOffset> _warnedAt = new(StringComparer.Ordinal);
     private readonly HashSet<Shown> _shown = [];
 
-    public CertificateExpiry(IReadOnlyList<TlsPolicy> policies, MetricRegistry registry, Logger log, TimeProvider clock)
+    public CertificateExpiry(IReadOnlyList<TlsPolicy> policies, MetricRegistry registry, TimeProvider clock)
     {
-        (_policies, _log, _clock) = (policies, log.For("tls/expiry"), clock);
+        (_policies, _clock) = (policies, clock);
         _gauge = registry.AddGaugeFamily(
             "etcd_tls_certificate_not_after_seconds", "Unix time at which a certificate in use ends.", "side", "kind", "subject", "serial");
     }
 
-    /// <summary>The member renews its certificates, and reports by itself when that fails. An end that is near does not cause a warning
-    /// then, and most certificates that callers have shown were replaced long ago.</summary>
+    /// <summary>The member renews its certificates, and reports by itself when that fails. Most certificates that callers have shown
+    /// were replaced long ago.</summary>
     public bool IsManaged { get; init; }
 
-    /// <summary>One line for each certificate that ends soon or has ended.</summary>
-    public IReadOnlyList<string> Warnings() => [.. InUse().Where(IsNear).Select(Describe)];
+    /// <summary>For a member that does not manage its certificates. Doctor judges them by the metric, as it does for older members.
+    /// </summary>
+    public static IEnumerable<Expiry> List(IReadOnlyList<TlsPolicy> policies) =>
+        from one in InUse(policies, isManaged: false)
+        let end = new DateTimeOffset(one.Certificate.NotAfter)
+        select new Expiry($"{one.Kind}-certificate", $"a certificate \"{NameOf(one.Certificate)}\"", end)
+        {
+            Cause = one.Flag.Length > 0 ? $"it is in {one.Flag}" : "a caller has shown it",
+            Fix = Cure(one),
+            IsRenewed = one.IsGenerated,
+            HasOwnCheck = true,
+        };
 
-    /// <summary>Keeps the metric up to date and writes the daily warnings, until canceled.</summary>
+    /// <summary>One line for each certificate that ends soon or has ended.</summary>
+    public IReadOnlyList<string> Warnings() => [.. InUse(_policies, IsManaged).Where(IsNear).Select(Describe)];
+
+    /// <summary>Keeps the metric up to date, until canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(s_look, _clock);
@@ -59,24 +69,7 @@ public sealed class CertificateExpiry
     /// <summary>One round of <see cref="RunAsync"/>.</summary>
     internal void Look()
     {
-        List<InUseCertificate> all = InUse();
-        Show(all);
-        DateTimeOffset now = _clock.GetUtcNow();
-        foreach (InUseCertificate certificate in all.Where(IsNear))
-        {
-            string key = certificate.Certificate.SerialNumber + certificate.Flag;
-            if (_warnedAt.TryGetValue(key, out DateTimeOffset last) && now - last < s_repeat)
-                continue;
-            _warnedAt[key] = now;
-            _log.Warn(
-                "certificate expires soon", ("certificate", NameOf(certificate.Certificate)), ("kind", certificate.Kind), ("flag", certificate.Flag),
-                ("serial", SerialNumbers.ToDecimal(certificate.Certificate)), ("not-after", Material.CertificateDates.Format(certificate.Certificate.NotAfter)),
-                ("remaining", Remaining(certificate)), ("cure", Cure(certificate)));
-        }
-    }
-
-    private void Show(List<InUseCertificate> all)
-    {
+        List<InUseCertificate> all = InUse(_policies, IsManaged);
         var now = new HashSet<Shown>(all.Select(ShownAs));
         foreach (Shown gone in _shown.Except(now).ToArray())
         {
@@ -91,15 +84,16 @@ public sealed class CertificateExpiry
         }
     }
 
-    private List<InUseCertificate> InUse()
+    private static List<InUseCertificate> InUse(IReadOnlyList<TlsPolicy> policies, bool isManaged)
     {
         var all = new List<InUseCertificate>();
-        foreach (TlsPolicy policy in _policies)
+        foreach (TlsPolicy policy in policies)
         {
             string side = policy.Settings.Side == TlsSide.Peer ? "peer" : "client";
             all.AddRange(policy.OwnCertificates.Select(own => new InUseCertificate(side, own.Kind, own.Flag, own.Certificate)));
-            if (IsManaged)
+            if (isManaged)
                 continue;
+            all.AddRange(policy.Intermediates.Select(link => new InUseCertificate(side, "intermediate", link.Flag, link.Certificate)));
             all.AddRange(policy.Callers.OrderBy(static caller => caller.NotAfter).Take(MostCallers).Select(caller => new InUseCertificate(side, "caller", "", caller)));
         }
         return all;
@@ -124,11 +118,12 @@ public sealed class CertificateExpiry
 
     private static string Cure(InUseCertificate certificate) => certificate.Kind switch
     {
-        "own" when certificate.Flag.EndsWith("auto-tls", StringComparison.Ordinal) =>
+        "own" when certificate.IsGenerated =>
             "etcd makes a new one when it expires; only clients that were given a copy of it need the new file",
         "own" when certificate.Certificate.Issuer == Kubeadm.Ca =>
             $"kubeadm upgrade does not renew it for this etcd; on this node, run: {Kubeadm.Renew}",
         "own" => "issue it again (etcdctl pki, cfssl) and replace the files; they are read without a restart",
+        "intermediate" => "get the renewed chain from your CA, and replace the file; it is read without a restart",
         "ca" => "make a new CA, put its certificate beside the old one in the file on every member, then issue certificates from it (etcdctl pki rotate)",
         _ => "the caller needs a new certificate",
     };
@@ -138,7 +133,11 @@ public sealed class CertificateExpiry
     private static Shown ShownAs(InUseCertificate certificate) =>
         new(certificate.Side, certificate.Kind, NameOf(certificate.Certificate), SerialNumbers.ToDecimal(certificate.Certificate));
 
-    private sealed record InUseCertificate(string Side, string Kind, string Flag, X509Certificate2 Certificate);
+    private sealed record InUseCertificate(string Side, string Kind, string Flag, X509Certificate2 Certificate)
+    {
+        /// <summary>etcd has made it, and makes the next one.</summary>
+        public bool IsGenerated => Flag.EndsWith("auto-tls", StringComparison.Ordinal);
+    }
 
     private readonly record struct Shown(string Side, string Kind, string Subject, string Serial);
 }

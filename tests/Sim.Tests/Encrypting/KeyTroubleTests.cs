@@ -123,6 +123,28 @@ public sealed class KeyTroubleTests
         secrets.AssertSecrets(member);
     }
 
+    [Theory]
+    [InlineData(true, "cannot use a key source that new data keys need")]
+    [InlineData(false, "cannot use one of its key sources")]
+    public void OneOfTwoSourcesIsDown_TheMemberStartsAndWarns_UntilItIsBack(bool isFirst, string warning)
+    {
+        var secrets = new SecretCluster(members: 1);
+        (SimMember member, var down) = (secrets.Members[0], new MemoryKeySource("down") { IsSealed = true });
+        secrets.WriteSecrets();
+        secrets.SwitchOn();
+        secrets.Restart(member, isFirst ? [down, secrets.Source] : [secrets.Source, down]);
+        secrets.AssertSecrets(member);
+        Assert.Equal([(HealthLevel.Warning, warning)], Problems());
+
+        down.IsSealed = false;
+        secrets.Rotate(member);
+        secrets.Cluster.Idle(31);
+        Assert.Empty(Problems());
+
+        IEnumerable<(HealthLevel, string)> Problems() => member.Running!.Health.Run()
+            .Single(static result => result.Check == "encryption-key").Problems.Select(static one => (one.Level, one.Summary));
+    }
+
     [Fact]
     public void SealedSource_AMemberServes_RejectsARotation_AndAStartWaits()
     {

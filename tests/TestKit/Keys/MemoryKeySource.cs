@@ -24,6 +24,8 @@ public sealed class MemoryKeySource(string name = "first") : IKeySource
 
     public string ReadKeyName() => Name;
 
+    public void Probe(CancellationToken cancellationToken) => Mask([]);
+
     public WrappedKey Wrap(byte[] dataKey, CancellationToken cancellationToken) => new(Name, Mask(dataKey));
 
     public byte[]? TryUnwrap(WrappedKey wrapped, CancellationToken cancellationToken) =>

@@ -28,6 +28,7 @@ internal static class CheckCommand
 
     private static async Task RunAsync(Invocation invocation)
     {
+        PkiCommands.RequireOpenSsl();
         FlagSet flags = invocation.Globals;
         string endpoint = flags.Text("endpoint");
         // The certificates that etcdctl itself would connect with are checked as well.

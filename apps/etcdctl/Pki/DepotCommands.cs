@@ -35,6 +35,7 @@ internal static class DepotCommands
         PrintsFile = printsFile,
         Run = invocation =>
         {
+            PkiCommands.RequireOpenSsl();
             PkiCommands.Guard(() =>
             {
                 work(invocation, new CaDepot(invocation.Globals.Text("depot-path"), TimeProvider.System, PkiCommands.LogOf(invocation.Terminal)));
@@ -57,7 +58,9 @@ internal static class DepotCommands
     private static void Init(Invocation invocation, CaDepot depot)
     {
         FlagSet flags = invocation.Globals;
-        depot.Init(SubjectOf(flags), (int)flags.Number("key-bits"), YearsOf(flags), AskNewPassphrase(invocation));
+        (int years, string passphrase) = (YearsOf(flags), AskNewPassphrase(invocation));
+        depot.Init(SubjectOf(flags), (int)flags.Number("key-bits"), years, passphrase);
+        WarnIfPlain(invocation, passphrase, "ca.key");
         invocation.Terminal.Out.Write("Created ca/key\nCreated ca/crt\n");
         ReportCreated(invocation, "ca/key", "ca/crt");
     }
@@ -65,10 +68,11 @@ internal static class DepotCommands
     private static void NewCertificate(Invocation invocation, CaDepot depot)
     {
         FlagSet flags = invocation.Globals;
-        string name = HostName(invocation);
+        string name = HostName(invocation), passphrase = AskNewPassphrase(invocation);
         depot.NewCertificate(
             name, SignRequest.SplitHosts(flags.Text("ip")) ?? [], SignRequest.SplitHosts(flags.Text("domain")) ?? [],
-            SubjectOf(flags), (int)flags.Number("key-bits"), AskNewPassphrase(invocation));
+            SubjectOf(flags), (int)flags.Number("key-bits"), passphrase);
+        WarnIfPlain(invocation, passphrase, $"{name}.host.key");
         invocation.Terminal.Out.Write($"Created {name}/key\nCreated {name}/csr\n");
         ReportCreated(invocation, $"{name}/key", $"{name}/csr");
     }
@@ -126,6 +130,10 @@ internal static class DepotCommands
             return new DateTimeOffset(certificate.NotAfter);
         }
     }
+
+    private static void WarnIfPlain(Invocation invocation, string passphrase, string keyFile) =>
+        PkiCommands.WarnOnSealedMember(
+            invocation, passphrase.Length > 0 ? [] : [Path.Combine(invocation.Globals.Text("depot-path"), keyFile)]);
 
     private static void ReportCreated(Invocation invocation, params string[] items) =>
         invocation.Report(json => json.Member("changed", true).Member("created", items));

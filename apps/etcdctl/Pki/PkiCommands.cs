@@ -1,6 +1,9 @@
 using Etcd.Cli;
+using Etcd.Cryptography;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Text;
+using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;
 
@@ -23,6 +26,13 @@ internal static class PkiCommands
     }.Add(UpCommand.Create(), CheckCommand.Create(), RotateCommand.Create(), RetireCommand.Create(), ListCommand.Create())
         .Add(DepotCommands.All());
 
+    /// <summary>For a command that reads or makes certificates before it connects. Without OpenSSL, .NET would end the process.</summary>
+    public static void RequireOpenSsl()
+    {
+        if (!OpenSslLibrary.IsPresent)
+            throw new ExitException(ExitCode.Error, $"{OpenSslLibrary.Problem}\nhint: {OpenSslLibrary.Cure}");
+    }
+
     /// <summary>Runs a job of the certificate library. Its errors end the program and print the cure.</summary>
     public static T Guard<T>(Func<T> work)
     {
@@ -42,6 +52,15 @@ internal static class PkiCommands
         work();
         return 0;
     });
+
+    /// <summary>For a command that has written private keys without a passphrase.</summary>
+    public static void WarnOnSealedMember(Invocation invocation, IEnumerable<string> keyFiles)
+    {
+        // Commands that do not connect have not read the variables into their flags.
+        string ownKey = invocation.Settings?.Tls.Key ?? invocation.Terminal.Environment.GetValueOrDefault("ETCDCTL_KEY", "");
+        if (PlainKeyNotes.Add(ownKey, keyFiles) is { } warning)
+            invocation.Terminal.Error.WriteLine(warning);
+    }
 
     /// <summary>Shows the progress of long work, and only at a terminal.</summary>
     public static PkiLog LogOf(Terminal terminal) =>

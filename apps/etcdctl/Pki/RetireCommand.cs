@@ -28,6 +28,7 @@ internal static class RetireCommand
 
     private static Task RunAsync(Invocation invocation)
     {
+        PkiCommands.RequireOpenSsl();
         if (ManagedRotation.IsMeant(invocation, ["out", "life"]))
             return new ManagedRotation(invocation).RunAsync(new RotateRequest { Retire = true });
         string directory = invocation.Flags.Text("out");

@@ -60,6 +60,7 @@ internal static class RotateCommand
 
     private static Task RunAsync(Invocation invocation)
     {
+        PkiCommands.RequireOpenSsl();
         CompanyFlags? company = PkiCommands.Guard(() => CompanyFlags.Read(invocation.Flags));
         var request = new RotateRequest { Stolen = invocation.Flags.IsOn("stolen"), SelfSigned = invocation.Flags.IsOn(SelfSigned) };
         if (company is not null && (request.Stolen || request.SelfSigned))

@@ -51,6 +51,7 @@ internal static class UpCommand
 
     private static Task RunAsync(Invocation invocation)
     {
+        PkiCommands.RequireOpenSsl();
         FlagSet flags = invocation.Globals;
         if (flags.Text("members").Length == 0 || flags.Text("out").Length == 0 || invocation.Arguments.Count > 0)
             throw Invocation.BadArguments("pki up needs --members and --out, and no arguments");
@@ -75,6 +76,8 @@ internal static class UpCommand
             };
             IReadOnlyList<SetupAction> actions = new ClusterSetup(TimeProvider.System, PkiCommands.LogOf(invocation.Terminal)).Apply(plan);
             SetupReport.Print(invocation, actions, ClusterSetup.NextCommands(plan), ClusterSetup.Warnings(plan));
+            PkiCommands.WarnOnSealedMember(
+                invocation, actions.Select(static one => Path.ChangeExtension(one.Path, null) + "-key.pem").Distinct());
             return 0;
         });
         return Task.CompletedTask;

@@ -74,6 +74,22 @@ internal sealed class DiskSecrets(ServerOptions options)
 
     private static bool IsProtected(string path) => new ScannedFile(path).IsProtected;
 
+    /// <summary>False if the member cannot tell. The unit gives it other folders for homes and temporary files.</summary>
+    private static bool IsGone(string path)
+    {
+        try
+        {
+            File.GetAttributes(path);
+            return false;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            bool isHidden = Variable("NOTIFY_SOCKET").Length > 0
+                && path.Split('/') is ["", "home" or "root" or "tmp", ..] or ["", "var", "tmp", ..];
+            return failure is FileNotFoundException or DirectoryNotFoundException && !isHidden;
+        }
+    }
+
     private void AddLogins()
     {
         AddFiles(Kind.KeySource, MemberFiles.KeySourceFiles(options).Append(Variable("VAULT_CLIENT_KEY")));
@@ -154,6 +170,8 @@ internal sealed class DiskSecrets(ServerOptions options)
     private void AddStrayFile(string path)
     {
         var file = new ScannedFile(path);
+        if (PlainKeyNotes.IsNote(path) && file.Text.Trim() is [_, ..] key && !IsGone(key))
+            Add(Kind.StrayKey, $"{key}; when it is gone, delete {path}");
         foreach (string name in ServiceVariables.FindSecretsIn(file.Text))
             Add(KindOf(name), $"{name} in {path}");
         if (file.Contains("pin-value="u8))

@@ -179,6 +179,19 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
+    public async Task PlainKey_WrittenBesideASealedMember_FailsTheCheckUntilThePrintedCommandHasRun()
+    {
+        await _site.InitAsync("a", 1, "$KEY --seal-keys");
+        foreach (string command in (string[])["client add app --prefix /app/ --out app", "pki up --members m=127.0.0.1 --out app"])
+        {
+            string said = await _site.RunAsync($"rm -rf app && {As("a", command)}", "plain private key");
+            await _site.FailAsync(As("a", "doctor --security"), $"other keys ({_site.PathOf("app")}/");
+            await _site.RunAsync(said.Split('\n').Single(static line => line.StartsWith("  shred", StringComparison.Ordinal)));
+            await _site.RunAsync($"! grep -r 'PRIVATE KEY' app && ! {As("a", "doctor --security")} | grep 'other keys'");
+        }
+    }
+
+    [Fact]
     public async Task SealedVault_DelaysOnlyAStart()
     {
         using RealVault vault = await _site.StartVaultAsync();

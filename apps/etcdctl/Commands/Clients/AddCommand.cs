@@ -51,6 +51,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private static async Task RunAsync(Invocation invocation)
     {
+        PkiCommands.RequireOpenSsl();
         FlagSet flags = invocation.Globals;
         var kubernetes = KubernetesClient.From(flags);
         if (flags.IsOn("read-only") && !flags.IsChanged("prefix"))
@@ -101,6 +102,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null);
         if (kubernetes is not null)
             invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, endpoints));
+        PkiCommands.WarnOnSealedMember(invocation, [folder.KeyFile]);
         invocation.Report(json => json.Member("changed", true).Member("name", name).Member("created", existing is null)
             .Member("expires", end).Member("endpoints", endpoints).Member("etcdctlEnv", folder.InstalledSettings)
             .Member("caFile", folder.InstalledTrust).Member("certFile", folder.InstalledCertificate)

@@ -23,7 +23,7 @@ internal sealed class ClientFolder(string folder, string installed)
 
     public string InstalledTrust => Path.Combine(installed, Trust);
 
-    private string KeyFile => Path.Combine(folder, Key);
+    public string KeyFile => Path.Combine(folder, Key);
 
     /// <summary>Whose certificate it has; null for none, or a damaged one.</summary>
     private Holder? Owner

@@ -1,5 +1,7 @@
+using System.Security.Authentication;
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcdctl.Cli;
 using Etcdctl.Commands;
@@ -38,6 +40,11 @@ internal static class Program
         {
             terminal.Out.Flush();
             terminal.Error.Write($"Error: {await Failure.DescribeAsync(refused, running?.Settings, terminal)}\n");
+            return ExitCode.Error;
+        }
+        catch (AuthenticationException noLibrary) when (!OpenSslLibrary.IsPresent)
+        {
+            terminal.Error.Write($"Error: {noLibrary.Message}\n");
             return ExitCode.Error;
         }
         catch (OperationCanceledException) when (interruption.Token.IsCancellationRequested)

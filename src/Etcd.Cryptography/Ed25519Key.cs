@@ -28,7 +28,7 @@ public sealed unsafe partial class Ed25519Key : IDisposable
     public static bool IsSupported => s_isSupported.Value;
 
     /// <summary>Why <see cref="IsSupported"/> is false.</summary>
-    public static string Unsupported => SystemCryptography.Current.Ed25519Problem;
+    public static string Unsupported => OpenSslLibrary.IsPresent ? SystemCryptography.Current.Ed25519Problem : OpenSslLibrary.Problem;
 
     /// <summary>Whether it can sign.</summary>
     public bool IsPrivate { get; }

@@ -7,10 +7,6 @@ namespace Etcd.Cryptography;
 /// where there is none. What works without TLS uses <see cref="Digest"/> and <see cref="SecureRandom"/>; what cannot asks here first.</summary>
 public static class OpenSslLibrary
 {
-    public const string Problem = "OpenSSL (libssl) is missing on this machine, or older than 1.1.1";
-
-    public const string Cure = "install it with apt-get install openssl, dnf install openssl-libs or apk add openssl; it is needed for TLS and certificates";
-
     internal const string Crypto3 = "libcrypto.so.3";
 
     /// <summary>In an import, this name stands for the libcrypto that the framework has loaded, of whatever version.</summary>
@@ -21,6 +17,20 @@ public static class OpenSslLibrary
 
     private static readonly Lazy<bool> s_hasCrypto = new(LoadCrypto);
 
+    private static readonly Lazy<int> s_securityLevel = new(ReadSecurityLevel);
+
+    /// <summary>The message for a machine on which <see cref="IsPresent"/> is false.</summary>
+    public static string Problem => HasOnlyVersion4
+        ? "this machine has only OpenSSL 4 (libssl.so.4), which .NET 10 does not support; etcd needs OpenSSL 3 or 1.1.1"
+        : "OpenSSL (libssl) is missing on this machine, or older than 1.1.1";
+
+    /// <summary>The package <c>openssl</c> may bring version 4, so this names those of version 3.</summary>
+    public static string Cure => HasOnlyVersion4
+        ? "install libssl.so.3 beside it: apt-get install libssl3t64, dnf install 'libssl.so.3()(64bit)' or apk add so:libssl.so.3; "
+            + "or run the container image, which has it"
+        : "install libssl.so.3 with apt-get install libssl3, dnf install 'libssl.so.3()(64bit)' or apk add so:libssl.so.3; "
+            + "it is needed for TLS and certificates";
+
     /// <summary>This cipher is supported wherever the library is.</summary>
     public static bool IsPresent => !SystemCryptography.Current.UsesOpenSsl || AesCcm.IsSupported;
 
@@ -28,6 +38,11 @@ public static class OpenSslLibrary
     public static Version? Version => SystemCryptography.Current.UsesOpenSsl && IsPresent && SafeEvpPKeyHandle.OpenSslVersion is var number
         ? new Version((int)(number >> 28), (int)(number >> 20) & 0xFF)
         : null;
+
+    /// <summary>What the machine demands of keys in TLS: 2 is 112 bits, 3 is 128, and 4 is 192. 0 without OpenSSL.</summary>
+    internal static int SecurityLevel => s_securityLevel.Value;
+
+    private static bool HasOnlyVersion4 => !IsPresent && NativeLibrary.TryLoad("libssl.so.4", out _);
 
     /// <summary>Whether the functions of <see cref="Crypto3"/> can be called directly.</summary>
     internal static bool HasCrypto3 => s_crypto3.Value != 0;
@@ -39,13 +54,31 @@ public static class OpenSslLibrary
     internal static nint FindFunction(string name) =>
         HasCrypto3 && NativeLibrary.TryGetExport(s_crypto3.Value, name, out nint address) ? address : 0;
 
+    /// <summary>Loads a library of the version that the framework uses.</summary>
+    private static bool TryLoad(string name, out nint library)
+    {
+        library = 0;
+        return Version is { } version && NativeLibrary.TryLoad($"{name}.so.{version.ToString(version.Major == 1 ? 2 : 1)}", out library);
+    }
+
+    private static unsafe int ReadSecurityLevel()
+    {
+        if (!TryLoad("libssl", out nint library))
+            return 0;
+        // The signatures are those of the manual pages. A new context has the machine's configuration.
+        nint method = ((delegate* unmanaged<nint>)NativeLibrary.GetExport(library, "TLS_method"))();
+        nint context = ((delegate* unmanaged<nint, nint>)NativeLibrary.GetExport(library, "SSL_CTX_new"))(method);
+        if (context == 0)
+            return 0;
+        int level = ((delegate* unmanaged<nint, int>)NativeLibrary.GetExport(library, "SSL_CTX_get_security_level"))(context);
+        ((delegate* unmanaged<nint, void>)NativeLibrary.GetExport(library, "SSL_CTX_free"))(context);
+        return level;
+    }
+
     private static bool LoadCrypto()
     {
-        if (Version is not { } version
-            || !NativeLibrary.TryLoad($"libcrypto.so.{version.ToString(version.Major == 1 ? 2 : 1)}", out nint library))
-        {
+        if (!TryLoad("libcrypto", out nint library))
             return false;
-        }
         NativeLibrary.SetDllImportResolver(typeof(OpenSslLibrary).Assembly, (name, _, _) => name == Crypto ? library : 0);
         return true;
     }

@@ -121,11 +121,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
         if (string.IsNullOrWhiteSpace(keys))
             return [];
         if (!OpenSslLibrary.IsPresent)
-        {
-            throw Invalid.Key(
-                $"encryption needs OpenSSL: {OpenSslLibrary.Problem}",
-                "install it with apt-get install openssl, dnf install openssl-libs or apk add openssl");
-        }
+            throw Invalid.Key($"encryption needs OpenSSL: {OpenSslLibrary.Problem}", OpenSslLibrary.Cure);
         return [.. CommaBeforeScheme().Split(keys.Trim()).Select(ParseOne)];
     }
 

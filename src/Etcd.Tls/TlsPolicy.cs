@@ -163,6 +163,22 @@ public sealed class TlsPolicy : IDisposable
         ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
         : null;
 
+    /// <summary>Why this side could not dial a listener that has the same files and settings, whatever the certificates' trust; null if it
+    /// could.</summary>
+    public string? CheckOwnHandshake()
+    {
+        if (_handshake is not OpenSslHandshake)
+            return null;
+        using var context = new ServerContext(
+            _identity!.Current, authorities: null, verifier: null, _suites, _versions, Settings.Flag("cert-file"), _clock.GetUtcNow());
+        SslClientAuthenticationOptions options = ClientOptions("localhost");
+        options.AllowTlsResume = false;
+#pragma warning disable CA5359 // The server is this process.
+        options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
+#pragma warning restore CA5359
+        return OwnHandshake.Try(context, options);
+    }
+
     /// <summary>Why a caller of that host would reject the names in this side's certificate; null if it would not.</summary>
     public string? CheckOwnName(string host) => _identity?.Current is { } own
         ? ChainVerifier.HostProblem(own.Certificate.RawDataMemory, Settings.ServerName.Length > 0 ? Settings.ServerName : host)
@@ -241,12 +257,9 @@ public sealed class TlsPolicy : IDisposable
             // Without this, .NET would build a chain of its own and look on the network for what is missing.
             CertificateChainPolicy = ServerCertificateCheck.NoLookups,
         };
-        if (_dialIdentity is not null)
-        {
-            Identity own = _dialIdentity.Current;
-            options.ClientCertificateContext = own.Context;
-            WeakIdentity.Allow(options, own.Intermediates.Prepend(own.Certificate));
-        }
+        Identity? own = _dialIdentity?.Current;
+        options.ClientCertificateContext = own?.Context;
+        WeakIdentity.Allow(options, own?.Intermediates.Prepend(own.Certificate) ?? []);
         return options;
     }
 

@@ -127,7 +127,7 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         string key = folder.OpenFiles().ReadSecretText(File.Exists(root.SealedKey) ? root.SealedKey : root.Key);
         SslClientAuthenticationOptions tls = options.WithTls(folder.Layout.ClientTrustFile).Tls!;
         tls.ClientCertificateContext = OwnCertificate.FromPem(InputFile.ReadText(root.Certificate), key);
-        return options with { Tls = tls };
+        return options with { Tls = WeakIdentity.Allow(tls) };
     }
 
     private JoinException OtherCluster() => new(

@@ -57,10 +57,8 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         if (ServerName.Length > 0)
             options.TargetHost = ServerName;
         if (Cert.Length > 0)
-        {
             options.ClientCertificateContext = LoadOwn();
-            WeakIdentity.Allow(options, options.ClientCertificateContext.IntermediateCertificates.Prepend(options.ClientCertificateContext.TargetCertificate));
-        }
+        WeakIdentity.Allow(options);
         CertificatePool? trusted = CaCert.Length > 0 ? new CertificatePool(ReadAll(CaCert)) : null;
         options.RemoteCertificateValidationCallback = SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
         return options;

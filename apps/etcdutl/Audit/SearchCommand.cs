@@ -85,7 +85,8 @@ internal static class SearchCommand
             yield return $"note: the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
         if (!Ed25519Key.IsSupported)
         {
-            yield return $"warning: no line is verified: {(OpenSslLibrary.IsPresent ? Ed25519Key.Unsupported : OpenSslLibrary.Problem)}";
+            yield return $"warning: no line is verified: {Ed25519Key.Unsupported}"
+                + (OpenSslLibrary.IsPresent ? "" : $"; {OpenSslLibrary.Cure}");
             yield break;
         }
         if (verified.Problems.Count > 0)

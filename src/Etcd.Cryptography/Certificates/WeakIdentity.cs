@@ -1,15 +1,15 @@
 using System.Formats.Asn1;
 using System.Net.Security;
+using System.Runtime.Versioning;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>A client certificate of our own with a short key or a SHA-1 signature. At the distributions' security level OpenSSL refuses to show
-/// it; Go shows it, and the server decides.</summary>
+/// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with a SHA-1 signature or a short
+/// key, which under RHEL's policy FUTURE includes RSA 2048. Go shows it, and the other side decides.</summary>
 public static class WeakIdentity
 {
-    private const int LeastRsaBits = 2048;
     private const string RsaOid = "1.2.840.113549.1.1.1";
 
     private static readonly TlsCipherSuite[] s_suites =
@@ -25,7 +25,7 @@ public static class WeakIdentity
     /// <param name="shown">The certificate and its intermediates.</param>
     public static void Allow(SslClientAuthenticationOptions options, IEnumerable<X509Certificate2> shown)
     {
-        if (!SystemCryptography.Current.UsesOpenSsl || !shown.Any(IsWeak))
+        if (!IsRefused(shown))
             return;
         // The framework's only way to OpenSSL's security level 0. Suites and versions are listed, so nothing else gets weaker.
 #pragma warning disable SYSLIB0040
@@ -36,6 +36,36 @@ public static class WeakIdentity
             options.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
     }
 
+    /// <summary>The same for the certificate that the options have, if any.</summary>
+    /// <returns>The options.</returns>
+    public static SslClientAuthenticationOptions Allow(SslClientAuthenticationOptions options)
+    {
+        Allow(options, ChainOf(options.ClientCertificateContext));
+        return options;
+    }
+
+    /// <summary>The same for a server.</summary>
+    public static SslServerAuthenticationOptions Allow(SslServerAuthenticationOptions options)
+    {
+        if (!IsRefused(ChainOf(options.ServerCertificateContext)))
+            return options;
+#pragma warning disable SYSLIB0040
+        options.EncryptionPolicy = EncryptionPolicy.AllowNoEncryption;
+#pragma warning restore SYSLIB0040
+        options.CipherSuitesPolicy ??= new CipherSuitesPolicy(s_suites);
+        if (options.EnabledSslProtocols == SslProtocols.None)
+            options.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
+        return options;
+    }
+
+    private static IEnumerable<X509Certificate2> ChainOf(SslStreamCertificateContext? context) =>
+        context?.IntermediateCertificates.Prepend(context.TargetCertificate) ?? [];
+
+    /// <summary>Level 4 also forbids P-256 and SHA-256, which nearly every server needs.</summary>
+    [SupportedOSPlatformGuard("linux")]
+    private static bool IsRefused(IEnumerable<X509Certificate2> shown) =>
+        SystemCryptography.Current.UsesOpenSsl && (OpenSslLibrary.SecurityLevel > 3 || shown.Any(IsWeak));
+
     private static bool IsWeak(X509Certificate2 certificate) =>
         HasShortKey(certificate)
         || certificate.SignatureAlgorithm.Value is "1.2.840.113549.1.1.5" or "1.3.14.3.2.29" or "1.2.840.10045.4.1";
@@ -45,8 +75,9 @@ public static class WeakIdentity
     {
         try
         {
+            int leastBits = OpenSslLibrary.SecurityLevel < 3 ? 2048 : 3072;
             var key = new AsnReader(certificate.GetPublicKey(), AsnEncodingRules.BER);
-            return certificate.GetKeyAlgorithm() == RsaOid && key.ReadSequence().ReadInteger().GetBitLength() < LeastRsaBits;
+            return certificate.GetKeyAlgorithm() == RsaOid && key.ReadSequence().ReadInteger().GetBitLength() < leastBits;
         }
         catch (AsnContentException)
         {

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Doctor.Facts;
 using Etcd.Networking;
 using Etcd.Networking.Dialling;
@@ -32,7 +33,7 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || address.Scheme != Uri.UriSchemeHttps)
             return facts with { Problem = "it is not a TCP address" };
         if (!OpenSslLibrary.IsPresent)
-            return facts with { Problem = OpenSslLibrary.Problem };
+            return facts with { Problem = $"{OpenSslLibrary.Problem}; {OpenSslLibrary.Cure}" };
         var anonymous = new Visit(own: null);
         string? problem = await ConnectAsync(address, anonymous.RunAsync, cancellationToken);
         if (anonymous.Shown is not { } shown)
@@ -98,7 +99,7 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
                 // Clients do not have the CA of the peers, and nothing secret is sent.
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => Note(certificate),
             };
-            await stream.AuthenticateAsClientAsync(options, cancellationToken);
+            await stream.AuthenticateAsClientAsync(WeakIdentity.Allow(options), cancellationToken);
             try
             {
                 string request = $"GET /version HTTP/1.1\r\nHost: {address.Authority}\r\nConnection: close\r\n\r\n";

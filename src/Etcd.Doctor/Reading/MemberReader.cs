@@ -197,6 +197,7 @@ public sealed class MemberReader : IDisposable
             LocalCertificateSelectionCallback = tls.LocalCertificateSelectionCallback,
             CertificateChainPolicy = tls.CertificateChainPolicy,
             CipherSuitesPolicy = tls.CipherSuitesPolicy,
+            EncryptionPolicy = tls.EncryptionPolicy,
             EnabledSslProtocols = tls.EnabledSslProtocols,
             RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
             {

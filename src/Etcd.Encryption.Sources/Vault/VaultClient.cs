@@ -108,6 +108,7 @@ internal sealed class VaultClient
         string token = ReadToken();
         using SocketsHttpHandler handler = OutgoingHttp.NewHandler(ReadCas());
         handler.SslOptions.ClientCertificateContext = ReadOwnCertificate();
+        WeakIdentity.Allow(handler.SslOptions);
         using var http = new HttpClient(handler) { Timeout = _timeout, MaxResponseContentBufferSize = MostResponseBytes };
         var url = new Uri(Address, "v1/" + path);
         for (int redirects = 0; ; redirects++)
@@ -194,7 +195,7 @@ internal sealed class VaultClient
             return (sender, certificate, chain, errors) =>
             {
                 X509Certificate2[] shown = [.. new[] { certificate }.OfType<X509Certificate2>(), .. chain?.ChainPolicy.ExtraStore ?? []];
-                CaExpiry = trusted.EndOfIssuers(shown) is not { } end ? null : new("vault-ca", "a CA for Vault", end)
+                CaExpiry = trusted.EndOfIssuers(shown) is not { } end ? null : new("vault-ca", "a CA for Vault", new DateTimeOffset(end))
                 {
                     Cause = $"it is in {name}={path}",
                     Fix = "add the CA of Vault's next certificate there; it is read at each call",
@@ -216,7 +217,7 @@ internal sealed class VaultClient
             if (ReadPem("VAULT_CLIENT_CERT") is not { } chain)
                 return null;
             SslStreamCertificateContext own = OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain);
-            DateTime end = own.IntermediateCertificates.Append(own.TargetCertificate).Min(static one => one.NotAfter);
+            var end = new DateTimeOffset(own.IntermediateCertificates.Append(own.TargetCertificate).Min(static one => one.NotAfter));
             OwnCertificateExpiry = new("vault-client-certificate", "a client certificate for Vault", end)
             {
                 Cause = $"it is in VAULT_CLIENT_CERT={Variable("VAULT_CLIENT_CERT")}",

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
@@ -133,14 +134,14 @@ internal sealed class JoinClient(
         return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, cancellationToken, JoinChannel.MaxResponseBytes);
     }
 
-    private SslClientAuthenticationOptions TlsOptions() => new()
+    private SslClientAuthenticationOptions TlsOptions() => WeakIdentity.Allow(new SslClientAuthenticationOptions
     {
         TargetHost = JoinChannel.ServerName,
         ClientCertificateContext = identity,
         CertificateChainPolicy = JoinChannel.NoLookups,
         AllowTlsResume = false,
         RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
-    };
+    });
 
     /// <summary>Dates are not checked: this machine's clock may be wrong, and the member says so more clearly.</summary>
     private async Task<bool> IsPinnedAsync(SslStream tls, CancellationToken cancellationToken)

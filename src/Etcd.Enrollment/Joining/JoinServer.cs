@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Audit.Records;
+using Etcd.Cryptography.Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
@@ -80,7 +81,7 @@ public sealed class JoinServer(Admission admission, ManagedPair identity, TimePr
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
         };
-        await tls.AuthenticateAsServerAsync(options, limit.Token);
+        await tls.AuthenticateAsServerAsync(WeakIdentity.Allow(options), limit.Token);
         await JoinChannel.SendAsync(tls, new JoinGreeting { Authorities = authority.PeerBundle }, limit.Token);
         JoinRequest request = await JoinChannel.ReceiveAsync(tls, JoinRequest.Parser, limit.Token);
         JoinResponse response = await admission.DecideAsync(request, tls.RemoteCertificate as X509Certificate2, caller);

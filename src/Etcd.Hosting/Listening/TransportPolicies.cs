@@ -36,9 +36,12 @@ internal sealed class TransportPolicies : IDisposable
             TlsPolicy clientPolicy = Load(client), peerPolicy = Load(peer);
             if (servesTls && clientPairFolder is null)
                 clientPolicy.CheckHttp2Suites();
-            return new TransportPolicies(
+            var policies = new TransportPolicies(
                 makesClientPair ? Load(WithPair(client, options, clientPairFolder ?? PairFolder("client"), log, clock)) : clientPolicy,
                 makesPeerPair ? Load(WithPair(peer, options, PairFolder("peer"), log, clock)) : peerPolicy);
+            if (clientPairFolder is null)
+                CheckDialling(options, policies.Peer, hasPeers: false);
+            return policies;
         }
         catch (TlsConfigException refused)
         {
@@ -70,6 +73,7 @@ internal sealed class TransportPolicies : IDisposable
                 throw failure;
             if (side.Side != TlsSide.Peer)
                 continue;
+            CheckDialling(options, policy, peersShareFiles);
             if (peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
                 throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Cure);
             // A managed member issues that certificate for its URLs when it starts.
@@ -127,6 +131,20 @@ internal sealed class TransportPolicies : IDisposable
             && options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls).Any(IsSecure))
         {
             yield return client;
+        }
+    }
+
+    /// <summary>A member that could not dial its like would start, and never reach the others.</summary>
+    /// <param name="hasPeers">False if only the settings can tell.</param>
+    private static void CheckDialling(ServerOptions options, TlsPolicy peer, bool hasPeers)
+    {
+        hasPeers = hasPeers || options.Member.JoinExisting
+            || options.InitialCluster.Split(',').Select(static one => one.Split('=')[0]).Distinct(StringComparer.Ordinal).Skip(1).Any();
+        if (hasPeers && options.ListenPeerUrls.Any(IsSecure) && peer.CheckOwnHandshake() is { } failure)
+        {
+            throw new BootException(
+                $"this member could not dial a member with the same TLS settings, under this machine's OpenSSL configuration: {failure}",
+                "set OPENSSL_CONF=/dev/null for the member, or use a peer certificate and --cipher-suites that the configuration allows");
         }
     }
 

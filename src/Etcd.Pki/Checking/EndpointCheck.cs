@@ -82,22 +82,22 @@ internal sealed class EndpointCheck(
         await using var tls = new SslStream(tcp.GetStream());
         try
         {
-            await tls.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions
+            var options = new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                CertificateChainPolicy = ServerCertificateCheck.NoLookups,
+                ClientCertificateContext = context,
+                // Accepts anything on purpose: what the server shows is judged below, with a sentence for each fault.
+                RemoteCertificateValidationCallback = (_, certificate, chain, _) => Collect(shown, certificate, chain),
+                // Called once before anything is said, without a remote certificate, and again when the server asks for ours.
+                LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
                 {
-                    TargetHost = host,
-                    CertificateChainPolicy = ServerCertificateCheck.NoLookups,
-                    ClientCertificateContext = context,
-                    // Accepts anything on purpose: what the server shows is judged below, with a sentence for each fault.
-                    RemoteCertificateValidationCallback = (_, certificate, chain, _) => Collect(shown, certificate, chain),
-                    // Called once before anything is said, without a remote certificate, and again when the server asks for ours.
-                    LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
-                    {
-                        isClientAsked |= remote is not null;
-                        return remote is null ? null! : own!;
-                    },
+                    isClientAsked |= remote is not null;
+                    return remote is null ? null! : own!;
                 },
-                limit);
+            };
+            WeakIdentity.Allow(options, identity is { } pair ? [pair.File.Certificate] : []);
+            await tls.AuthenticateAsClientAsync(options, limit);
         }
         catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
         {

@@ -22,6 +22,7 @@ public sealed record RemoteTls(X509Certificate2Collection? Authorities, X509Cert
         {
             options.ClientCertificates = [certificate];
             options.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
+            WeakIdentity.Allow(options, [certificate]);
         }
         return options;
     }

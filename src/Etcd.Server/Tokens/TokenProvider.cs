@@ -1,3 +1,4 @@
+using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
@@ -26,6 +27,8 @@ internal abstract class TokenProvider : IAuthTokens
             case "simple":
                 log.Warn("simple token is not cryptographically signed");
                 return new SimpleTokens(clock, simpleTtl, maxSimpleBytes);
+            case "jwt" when !OpenSslLibrary.IsPresent:
+                throw new BootException($"--auth-token jwt needs OpenSSL: {OpenSslLibrary.Problem}", OpenSslLibrary.Cure);
             case "jwt":
                 return JwtSettings.Read(options, protection ?? KeyProtection.None, log).Open(clock, log);
             default:

@@ -65,7 +65,7 @@ internal sealed class SslStreamHandshake(
             options.CertificateChainPolicy = ServerCertificateCheck.NoLookups;
             options.RemoteCertificateValidationCallback = (_, certificate, chain, _) => judge(certificate, chain);
         }
-        return options;
+        return WeakIdentity.Allow(options);
     }
 
     private static readonly TlsCipherSuite[] s_tls13 = [TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256];

@@ -213,7 +213,7 @@ internal sealed unsafe class SslSession : IDisposable
     }
 
     /// <summary>Moves ciphertext, alerts included, to the socket's writer; flushing is the caller's.</summary>
-    public void Drain(PipeWriter output)
+    public void Drain(IBufferWriter<byte> output)
     {
         lock (_lock)
         {
@@ -249,7 +249,7 @@ internal sealed unsafe class SslSession : IDisposable
         return HandshakeStep.Failed;
     }
 
-    private void DrainLocked(PipeWriter output)
+    private void DrainLocked(IBufferWriter<byte> output)
     {
         while (LibSsl.BIO_ctrl_pending(_output) > 0)
         {

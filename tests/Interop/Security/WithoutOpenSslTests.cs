@@ -44,7 +44,7 @@ public sealed class WithoutOpenSslTests : IDisposable
             using var server = new EtcdProcess(_program, _folder.Combine(Guid.NewGuid().ToString("N")), "default", flags);
             Assert.NotEqual(0, server.RunToEnd());
             Assert.Contains("OpenSSL (libssl) is missing on this machine", server.Log, StringComparison.Ordinal);
-            Assert.Contains("apt-get install openssl", server.Log, StringComparison.Ordinal);
+            Assert.Contains("apt-get install libssl3", server.Log, StringComparison.Ordinal);
         }
     }
 

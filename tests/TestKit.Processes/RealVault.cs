@@ -19,7 +19,11 @@ public sealed class RealVault(ServerProcess process, string address, string auth
 
     public static async Task<RealVault> StartAsync(TempDirectory folder)
     {
-        string host = $"127.0.0.1:{Ports.Next()}";
+        // Vault also listens on the next port, for its cluster.
+        int port = Ports.Next();
+        while (Ports.Next() is var next && next != port + 1)
+            port = next;
+        string host = $"127.0.0.1:{port}";
         var start = new ProcessStartInfo(RealTool.RequireFromConda("vault", "vault"),
         [
             "server", "-dev-tls", $"-dev-tls-cert-dir={folder.Path}", $"-dev-listen-address={host}", $"-dev-root-token-id={RootToken}",

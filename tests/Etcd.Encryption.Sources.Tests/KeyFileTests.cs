@@ -102,7 +102,7 @@ public sealed class KeyFileTests : SourceTests
     [Theory]
     [InlineData(Other)]
     [InlineData("nonsense")]
-    public void Open_CredentialWithAWrongKey_PointsToTheUnit(string content)
+    public void Open_CredentialWithAWrongKey_AdvisesToAddTheRightOne(string content)
     {
         Variables["CREDENTIALS_DIRECTORY"] = Folder.Path;
         var key = Create(Write("right", Hex));
@@ -110,7 +110,7 @@ public sealed class KeyFileTests : SourceTests
 
         KeyException failure = Assert.Throws<KeyException>(() => AssertOpens("file:%d/key", key));
 
-        Assert.StartsWith("it is the unit's credential key;", failure.Fix, StringComparison.Ordinal);
+        Assert.Contains("keep the present key, run `etcd secret add key -`", failure.Fix, StringComparison.Ordinal);
     }
 
     [Fact]

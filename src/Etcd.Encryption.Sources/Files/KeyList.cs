@@ -15,7 +15,7 @@ public sealed class KeyList
     public string[] Names => [.. _lines.Select(static line => new AesKey(Convert.FromHexString(line)).Name)];
 
     /// <param name="origin">Where the content is from, for messages.</param>
-    /// <exception cref="KeyException">It holds something else than keys for daily use.</exception>
+    /// <exception cref="KeyException">It has anything other than keys for daily use.</exception>
     public static KeyList Parse(byte[] content, string origin) => new(
         KeyFile.Read(new SecretFile(origin, "the key in", "") { Content = content }).Select(key => key is AesKey daily
             ? daily.Hex

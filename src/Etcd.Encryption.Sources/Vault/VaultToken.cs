@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
+using Etcd.Settings;
 
 namespace Etcd.Encryption.Sources.Vault;
 
@@ -139,7 +140,7 @@ internal sealed class VaultToken(VaultClient vault)
         return vault.TokenFile switch
         {
             { Credential: { } name } =>
-                $"make a periodic token with `{create}`, put it into the unit's credential {name}, and restart the member",
+                $"make a periodic token with `{create}`, then {UnitCredential.HowToChange(name)}, and restart the member",
             { Path: var path } => $"write a periodic token: `token=$({create}) && echo \"$token\" > {PosixShell.Quote(path)}`. "
                 + "If Vault Agent writes that file, check that it runs, and let it write to /run",
             _ when vault.HasToken =>

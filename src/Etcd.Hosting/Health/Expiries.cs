@@ -21,6 +21,9 @@ namespace Etcd.Hosting.Health;
 /// <param name="list">Called on any thread, at every scrape.</param>
 internal sealed class Expiries(Func<IEnumerable<Expiry>> list, TimeProvider clock, Logger log)
 {
+    /// <summary>The start of a warning, which goes on with the source.</summary>
+    public const string CannotUse = "cannot use the key source ";
+
     private static readonly TimeSpan s_interval = TimeSpan.FromMinutes(1), s_repeat = TimeSpan.FromDays(1);
 
     private readonly Dictionary<(string Message, string Cause), long> _loggedAt = [];
@@ -52,7 +55,7 @@ internal sealed class Expiries(Func<IEnumerable<Expiry>> list, TimeProvider cloc
     public static void Warn(ServerOptions options, Keyring keys, Logger log, CancellationToken cancellationToken)
     {
         foreach (UnusableSource source in keys.FindUnusable(cancellationToken))
-            log.Warn($"cannot use the key source {source.Location}", ("cause", source.Failure.Message), ("fix", source.Failure.Fix));
+            log.Warn(CannotUse + source.Location, ("cause", source.Failure.Message), ("fix", source.Failure.Fix));
         new Expiries(() => Find(options, keys, cancellationToken), TimeProvider.System, log).Log();
     }
 

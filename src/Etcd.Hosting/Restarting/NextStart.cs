@@ -13,6 +13,7 @@ using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
+using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
 using Etcd.Networking.Sockets;
@@ -117,18 +118,27 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
             if (next.SealsKeys == false && sealedFiles.FirstOrDefault(LacksRoomForACopy) is { } path)
                 throw new BootException($"the next start could not unseal {path}, because its disk is full", "make room on that disk");
         }
+        DataKey? stored = OpenStoredKeys(keys);
+        // A lone source must also encrypt, although a start may not ask it to.
         if (!keys.IsEmpty)
-            keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
-        Health.Expiries.Warn(next, keys, log, cancellationToken);
+            keys.KeepOrCreate(keys.HasSeveralSources ? stored : null, TimeProvider.System.GetUtcNow(), cancellationToken);
+        Expiries.Warn(next, keys, log, cancellationToken);
+    }
+
+    /// <returns>The data key that the member has written with.</returns>
+    private DataKey? OpenStoredKeys(Keyring keys)
+    {
+        DataKey? stored = null;
         try
         {
-            StoredKeys.Open(RealFileSystem.Instance, next.Member with { Keys = keys }, readsDatabase: !IsRunning, cancellationToken);
+            stored = StoredKeys.Open(RealFileSystem.Instance, next.Member with { Keys = keys }, !IsRunning, cancellationToken);
             OpenEarlierSegments(keys);
         }
         catch (Exception other) when (other is UnauthorizedAccessException or FileNotFoundException)
         {
             // The check of the data directory reports the first, with its fix. A running member deletes old segments.
         }
+        return stored;
     }
 
     /// <summary>Until a change of key has finished, the log begins with segments of the former key, which a start replays.</summary>

@@ -72,6 +72,11 @@ public sealed class TpmTests
         fails sh -c 'echo other | /given/etcd secret set bucket -'; says 'Nothing was changed'
         fails sh -c 'echo other | /given/etcd secret set VAULT_TOKEN -'; says 'denies the use'
         echo $secret | /given/etcd secret set bucket -; /given/etcdutl archive list s3://backups/a
+        install -o etcd -m 400 key /etc/spare.key; sed -i 's#vault:transit/etcd#file:/etc/spare.key,&#' $conf
+        kill $member; wait $member || true; start_member
+        fails sh -c 'echo other | /given/etcd secret set VAULT_TOKEN -'; says 'does not work with the new secret'
+        sed -i 's#file:/etc/spare.key#file:/etc/gone.key,&#' $conf
+        /given/etcd check >said; says 'warning.*cannot use the key source file:/etc/gone.key'
         echo broken >/srv/bucket.cred
         fails /given/etcdutl archive verify s3://backups/a; says 'cannot decrypt /srv/bucket.cred'
         """,

@@ -2,6 +2,7 @@ using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Foundation.Files;
+using Etcd.Hosting.Health;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
@@ -24,7 +25,6 @@ internal sealed class SecretChange(bool? usesTpm)
     private readonly ServiceSettings _settings = new();
     private readonly Dictionary<string, (UnitCredential Credential, byte[] Bound, bool KeepsOld)> _credentials = [];
     private readonly List<string> _notes = [];
-    private bool _concernsArchive;
 
     public bool IsEmpty => _credentials.Count == 0;
 
@@ -64,17 +64,32 @@ internal sealed class SecretChange(bool? usesTpm)
             SetOther(name, secret);
     }
 
-    /// <summary>Runs the member's start with the new contents. Its archive counts only for the archive's own secrets, so that an outage of
-    /// the bucket does not keep a member from getting its key.</summary>
+    /// <summary>Runs the member's start with the new contents. A member starts without its archive or a spare key source, so those count
+    /// exactly if a changed secret is theirs. Then an outage of the bucket does not keep a member from getting its key.</summary>
     public async Task<CheckReport> TryAsync(CancellationToken cancellationToken)
     {
         using ServiceTrial trial = _settings.NewTrial();
         foreach ((UnitCredential credential, byte[] bound, _) in _credentials.Values)
             trial.Replace(credential.Name, bound);
         CheckReport report = await trial.RunAsync(cancellationToken);
-        bool Counts(CheckProblem problem) =>
-            problem.Need != CheckReport.Renewal && (problem.Need != CheckReport.Archive || _concernsArchive);
-        return report with { Problems = [.. report.Problems.Where(Counts)] };
+        OutsideService?[] services =
+            [.. CredentialVariables.Names.Where(name => NamesChange(_settings[name] ?? "")).Select(OutsideService.Of)];
+        bool concernsArchive = services.Any(static service => service != OutsideService.Vault);
+        string[] schemes =
+        [
+            .. KeySources.Split(_settings[MemberSettings.EncryptionKey] ?? "").Where(source => !IsFile(source) && NamesChange(source))
+                .Select(static source => source.Split(':')[0]),
+            .. services.Contains(OutsideService.Vault) ? [OutsideService.Vault.Scheme] : (string[])[],
+        ];
+        IEnumerable<CheckProblem> ofSources = report.Warnings
+            .Where(warning => schemes.Any(scheme => warning.StartsWith(Expiries.CannotUse + scheme, StringComparison.Ordinal)))
+            .Select(static _ => new CheckProblem("key", "a key source does not work with the new secret", "see the warning"));
+        IEnumerable<CheckProblem> ofStart = report.Problems
+            .Where(problem => problem.Need != CheckReport.Renewal && (problem.Need != CheckReport.Archive || concernsArchive));
+        return report with { Problems = [.. ofStart, .. ofSources.Distinct()] };
+
+        bool NamesChange(string setting) =>
+            setting.Split('=', '&', '?').Select(SystemdCredential.NameIn).OfType<string>().Any(_credentials.ContainsKey);
     }
 
     /// <summary>The settings come last, so that the member starts after a crash at any point.</summary>
@@ -90,8 +105,9 @@ internal sealed class SecretChange(bool? usesTpm)
         _notes.ForEach(say);
     }
 
-    private static string? CredentialIn(string source) =>
-        source.StartsWith(FileScheme, StringComparison.Ordinal) ? SystemdCredential.NameIn(source[FileScheme.Length..]) : null;
+    private static bool IsFile(string? source) => source?.StartsWith(FileScheme, StringComparison.Ordinal) == true;
+
+    private static string? CredentialIn(string source) => IsFile(source) ? SystemdCredential.NameIn(source[FileScheme.Length..]) : null;
 
     private static KeyList ParseKeys(byte[] content, string origin)
     {
@@ -149,9 +165,8 @@ internal sealed class SecretChange(bool? usesTpm)
         static bool IsCredential(string source) => CredentialIn(source) is not null;
     }
 
-    private KeyList? ReadKeyFile(string? source) => source?.StartsWith(FileScheme, StringComparison.Ordinal) == true
-        ? TryParseKeys(ReadIfThere(_settings.Service.PathOf(source[FileScheme.Length..])))
-        : null;
+    private KeyList? ReadKeyFile(string? source) =>
+        IsFile(source) ? TryParseKeys(ReadIfThere(_settings.Service.PathOf(source![FileScheme.Length..]))) : null;
 
     private void SetOther(string name, byte[] secret)
     {
@@ -170,8 +185,6 @@ internal sealed class SecretChange(bool? usesTpm)
             _notes.Add($"A setting can name it as {Unit.CredentialFolder}/{name}. Run `etcd check` after that change.");
         if (present is not null && ServiceVariables.IsPlainSecret(name, present))
             _notes.Add($"Revoke the earlier {name}: it was on the disk, where a thief can find it even after its deletion.");
-        _concernsArchive |= CredentialVariables.Names.Where(static variable => OutsideService.Of(variable) != OutsideService.Vault)
-            .Any(variable => SystemdCredential.NameIn(_settings[variable] ?? "") == credential.Name);
     }
 
     private UnitCredential Find(string name)

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -8,6 +10,8 @@ namespace Etcd.Api.Tests;
 /// <summary>The JSON gateway over WebSockets. What a real etcd says to the same messages is compared in tests/Interop.</summary>
 public sealed class GatewaySocketTests
 {
+    private const byte WholeText = 0x81, Masked = 0x80;
+
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
     [Fact]
@@ -48,15 +52,52 @@ public sealed class GatewaySocketTests
         Assert.Equal(WebSocketCloseStatus.NormalClosure, socket.CloseStatus);
     }
 
-    [Fact]
-    public async Task LargeAnswer_OverASocket_IsOneMessage()
+    [Theory]
+    [InlineData("watch", """{"create_request":{"key":"aw==","range_end":"bA==","start_revision":1}}""", 3_000)]
+    [InlineData("watch", """{"create_request":{"key":"aw==","range_end":"bA==","start_revision":1}}""", 200_000)]
+    [InlineData("kv/range", """{"key":"aw==","range_end":"bA=="}""", 3_000)]
+    [InlineData("kv/range", """{"key":"aw==","range_end":"bA=="}""", 200_000)]
+    [InlineData("kv/txn", """{"success":[{"request_range":{"key":"azA="}},{"request_range":{"key":"azE="}}]}""", 200_000)]
+    [InlineData("kv/deleterange", """{"key":"aw==","range_end":"bA==","prev_kv":true}""", 200_000)]
+    public async Task Response_OfAnySize_IsOneFrame(string path, string request, int valueBytes)
     {
         await using ApiServer server = await ApiServer.StartAsync();
-        for (int i = 0; i < 10; i++)
-            Assert.True((await server.Client.StatusAsync(Requests.PutPath, Requests.Put($"k{i}", new string('v', 50_000)))).IsOk);
-        using ClientWebSocket socket = await ConnectAsync(server, "v3/kv/range");
-        await SendAsync(socket, """{"key":"aw==","range_end":"bA=="}""");
-        Assert.Equal(10, JsonNode.Parse(await ReceiveAsync(socket))!["kvs"]!.AsArray().Count);
+        for (int i = 0; i < 2; i++)
+            Assert.True((await server.Client.StatusAsync(Requests.PutPath, Requests.Put($"k{i}", new string('v', valueBytes)))).IsOk);
+        await using Stream socket = await ConnectRawAsync(server, path, request);
+
+        for (int values = 0; values < 2;)
+        {
+            (int kind, long length) = await ReadHeadAsync(socket);
+            Assert.Equal(WholeText, kind);
+            string json = await ReadPayloadAsync(socket, length);
+            Assert.EndsWith("}", json, StringComparison.Ordinal);
+            Assert.NotNull(JsonNode.Parse(json));
+            values += json.AsSpan().Count("\"value\"");
+        }
+    }
+
+    [Fact]
+    public async Task Ping_InTheMiddleOfAFrame_IsAnsweredAfterIt()
+    {
+        const int Ping = 0x89, Pong = 0x8a;
+        await using ApiServer server = await ApiServer.StartAsync();
+        await server.PutMuchAsync();
+        await using Stream socket = await ConnectRawAsync(server, "kv/range", """{"key":"AA==","range_end":"AA=="}""");
+        (_, long length) = await ReadHeadAsync(socket);
+
+        await socket.WriteAsync(new byte[] { Ping, Masked, 0, 0, 0, 0 });
+
+        Assert.NotNull(JsonNode.Parse(await ReadPayloadAsync(socket, length)));
+        Assert.Equal((Pong, 0), await ReadHeadAsync(socket));
+    }
+
+    [Fact]
+    public async Task Rejection_BeforeTheCall_IsOneFrame()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        using ClientWebSocket socket = await ConnectAsync(server, "v3/nothing");
+        Assert.Equal("Not Found", (string?)JsonNode.Parse(await ReceiveAsync(socket))!["message"]);
     }
 
     [Fact]
@@ -114,6 +155,38 @@ public sealed class GatewaySocketTests
         configure?.Invoke(socket.Options);
         await socket.ConnectAsync(new Uri($"ws://{server.Http.BaseAddress!.Authority}/{path}"), CancellationToken.None).WaitAsync(s_patience);
         return socket;
+    }
+
+    /// <summary>Opens a WebSocket whose frames the test reads itself, and sends a short request.</summary>
+    private static async Task<Stream> ConnectRawAsync(ApiServer server, string path, string request)
+    {
+        var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await client.ConnectAsync(server.Http.BaseAddress!.Host, server.Http.BaseAddress.Port);
+        var socket = new NetworkStream(client, ownsSocket: true);
+        await socket.WriteAsync(Encoding.ASCII.GetBytes(
+            $"GET /v3/{path} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+            + $"Sec-WebSocket-Key: {Convert.ToBase64String(new byte[16])}\r\n\r\n"));
+        for (string head = ""; !head.EndsWith("\r\n\r\n", StringComparison.Ordinal);)
+            head += await ReadPayloadAsync(socket, 1);
+        await socket.WriteAsync((byte[])[WholeText, (byte)(Masked | request.Length), 0, 0, 0, 0, .. Encoding.ASCII.GetBytes(request)]);
+        return socket;
+    }
+
+    private static async Task<(int Kind, long Length)> ReadHeadAsync(Stream socket)
+    {
+        byte[] head = new byte[2], length = new byte[8];
+        await socket.ReadExactlyAsync(head).AsTask().WaitAsync(s_patience);
+        if (head[1] < 126)
+            return (head[0], head[1]);
+        await socket.ReadExactlyAsync(length.AsMemory(head[1] == 126 ? 6 : 0));
+        return (head[0], BinaryPrimitives.ReadInt64BigEndian(length));
+    }
+
+    private static async Task<string> ReadPayloadAsync(Stream socket, long length)
+    {
+        byte[] payload = new byte[length];
+        await socket.ReadExactlyAsync(payload).AsTask().WaitAsync(s_patience);
+        return Encoding.UTF8.GetString(payload);
     }
 
     private static Task SendAsync(ClientWebSocket socket, string message) =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Text.Json;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -23,6 +24,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly Lock _abortLock = new();
     private readonly CancellationTokenSource _ending;
     private readonly MessageChunks? _chunks;
+    private readonly SocketFrames? _frames;
     private ITimer? _deadline;
     private OpenResponse? _response;
     // The last complete message. Its buffers serve the next one until a flush, so that a stream that waits keeps none.
@@ -41,6 +43,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _requests = new JsonObjectReader(this, gate, context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
+        _frames = context.Features.Get<SocketFrames>();
         if (Method.IsStreaming)
         {
             PlainReply.ForbidBuffering(context.Response);
@@ -74,9 +77,12 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     /// Patroni gives up its lock at any error from it.</summary>
     public bool EndsByItself { get; }
 
-    public override bool WantsPreview => _chunks is not null;
+    /// <summary>A chunk and a WebSocket's frame begin with their length.</summary>
+    public override bool WantsPreview => _chunks is not null || _frames is not null;
 
     protected override string Via => "gateway";
+
+    private PipeWriter Output => _frames?.Writer ?? _context.Response.BodyWriter;
 
     /// <summary>Headers with the gateway's prefix, and the token, become metadata.</summary>
     public override string? GetHeader(string name) => name switch
@@ -138,7 +144,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override void Preview(Action<IBufferWriter<byte>> writeRest)
     {
         OpenResponse open = _response!;
-        using var length = new JsonLength(_route.Response, open.MessageBytes);
+        using var length = new JsonLength(_route.Response, open.MessageBytes, Method.IsStreaming);
         length.Write(open.Encoded.WrittenSpan);
         writeRest(length);
         open.TextBytes = length.Bytes;
@@ -148,9 +154,9 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         WriteStarted();
         _finished = null;
-        if (_chunks is not null && _response is { TextBytes: null })
+        if (WantsPreview && _response is { TextBytes: null })
             return;
-        await _context.Response.BodyWriter.FlushAsync(CancellationToken);
+        await Output.FlushAsync(CancellationToken);
         // Each part is a system call that does not wait. Thousands of calls in small parts would keep the pool from the other members.
         if (++_flushes % FlushesPerTurn == 0)
             await Task.Yield();
@@ -205,11 +211,11 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             response.ContentType ??= "application/json";
             var refusal = new ArrayBufferWriter<byte>();
             GatewayJson.WriteError(refusal, status, Method.IsStreaming);
-            _chunks?.BeginMessage(refusal.WrittenCount);
+            BeginMessage(refusal.WrittenCount);
             Write(refusal.WrittenSpan, isWhole: true);
         }
         _chunks?.EndResponse();
-        await response.BodyWriter.FlushAsync(_context.RequestAborted);
+        await Output.FlushAsync(_context.RequestAborted);
     }
 
     public void Dispose()
@@ -237,11 +243,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         open.Json.Take(open.Encoded);
         if (open.Json.IsComplete)
             open.TextBytes ??= open.SentBytes + open.Text.WrittenCount;
-        // A chunk begins with its length, so the text stays here until that is known.
-        if (_chunks is null || open.TextBytes is not null)
+        // Where a message begins with its length, the text stays here until that is known.
+        if (!WantsPreview || open.TextBytes is not null)
             WriteText(open);
-        // A WebSocket's writer has one more copy of the text.
-        CountBuffers(open.Json.IsComplete ? 0 : open.Encoded.Capacity + (2L * open.Text.Capacity));
+        CountBuffers(open.Json.IsComplete ? 0 : open.Encoded.Capacity + (long)open.Text.Capacity);
         if (!open.Json.IsComplete)
             return;
         open.Json.Dispose();
@@ -251,7 +256,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private void WriteText(OpenResponse open)
     {
         if (open.SentBytes == 0 && open.TextBytes is { } length)
-            _chunks?.BeginMessage(length);
+            BeginMessage(length);
         open.SentBytes += open.Text.WrittenCount;
         // Events that are read from the database can differ from their preview if a compaction has come in between.
         if (open.SentBytes > open.TextBytes || (open.Json.IsComplete && open.SentBytes < open.TextBytes))
@@ -267,13 +272,20 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _countedBytes = bytes;
     }
 
+    /// <param name="bytes">In a stream this includes the line break, which a frame does not have.</param>
+    private void BeginMessage(long bytes)
+    {
+        _chunks?.BeginMessage(bytes);
+        _frames?.BeginMessage(Method.IsStreaming ? bytes - 1 : bytes);
+    }
+
     private void Write(ReadOnlySpan<byte> json, bool isWhole)
     {
         // A small answer has a length, which simple clients rely on.
         if (isWhole && !Method.IsStreaming && !_hasWritten)
             _context.Response.ContentLength = json.Length;
         _hasWritten = true;
-        _context.Response.BodyWriter.Write(json);
+        Output.Write(_frames is null ? json : json.TrimEnd((byte)'\n'));
         if (isWhole)
             _chunks?.EndMessage();
     }

@@ -13,15 +13,10 @@ using Microsoft.Extensions.Options;
 
 namespace Etcd.Api.Gateway;
 
-/// <summary>The gateway's calls over WebSockets (RFC 6455), for browsers, which cannot post a stream: each message in is one of the request, each
-/// message out one line of the answer.</summary>
+/// <summary>The gateway's calls over WebSockets (RFC 6455), for browsers, which cannot post a stream: each message in is one of the request, and each
+/// frame out is one of the response.</summary>
 internal sealed class GatewaySockets
 {
-    private const int LongLineBytes = 16 * 1024;
-
-    /// <summary>A frame is copied into a buffer of the WebSocket's own, which does not count for the connection.</summary>
-    private const int MaxFrameBytes = 4000;
-
     /// <summary>Its pipes, streams and tasks.</summary>
     private const int SocketBytes = 32 << 10;
 
@@ -37,14 +32,20 @@ internal sealed class GatewaySockets
     public GatewaySockets(Func<HttpContext, HttpRequest, Task> answer, IReadOnlyCollection<string> origins)
     {
         _answer = answer;
-        var options = new WebSocketOptions();
+        // Compat: Go's etcd sends no frame but responses, unless the client asks for it.
+        var options = new WebSocketOptions { KeepAliveInterval = TimeSpan.Zero };
         foreach (string origin in origins)
             options.AllowedOrigins.Add(origin);
         _handshake = new WebSocketMiddleware(ServeAsync, Options.Create(options), NullLoggerFactory.Instance);
     }
 
     /// <summary>Serves a request that may ask for a WebSocket, or may not.</summary>
-    public Task HandleAsync(HttpContext context) => _handshake.Invoke(context);
+    public Task HandleAsync(HttpContext context)
+    {
+        if (context.Features.Get<IHttpUpgradeFeature>() is { } upgrade)
+            context.Features.Set<IHttpUpgradeFeature>(new SocketTransport(upgrade));
+        return _handshake.Invoke(context);
+    }
 
     private async Task ServeAsync(HttpContext context)
     {
@@ -71,17 +72,20 @@ internal sealed class GatewaySockets
         // The connection's own memory, so that it counts.
         var options = new PipeOptions(context.Features.Get<IMemoryPoolFeature>()?.MemoryPool, pauseWriterThreshold: 4096, resumeWriterThreshold: 2048);
         var request = new Pipe(options);
-        var response = new Pipe(options);
+        var response = new SocketFrames(context, (SocketTransport)context.Features.GetRequiredFeature<IHttpUpgradeFeature>(), options);
+        // The call goes on until its frame is complete.
+        using var calling = CancellationTokenSource.CreateLinkedTokenSource(givingUp.Token);
         Task receiving = ReceiveAsync(socket, request.Writer, ending);
-        Task answering = AnswerAsync(context, request.Reader, response.Writer, ending.Token);
+        Task answering = AnswerAsync(context, request.Reader, response, calling.Token);
         try
         {
-            await SendLinesAsync(socket, response.Reader, ending.Token, givingUp.Token);
+            await response.SendAsync(ending.Token, givingUp.Token);
         }
-        catch (Exception gone) when (gone is WebSocketException or OperationCanceledException)
+        catch (Exception gone) when (gone is IOException or OperationCanceledException)
         {
             // The client has left, with or without a closing message.
         }
+        await calling.CancelAsync();
         await CloseAsync(socket, givingUp.Token);
         // Wait for the client's closing message: if the connection is cut before it, our last message may be lost.
         ending.CancelAfter(s_patience);
@@ -103,20 +107,29 @@ internal sealed class GatewaySockets
         }
     }
 
-    private async Task AnswerAsync(HttpContext socket, PipeReader request, PipeWriter response, CancellationToken cancellationToken)
+    private async Task AnswerAsync(HttpContext socket, PipeReader request, SocketFrames response, CancellationToken cancellationToken)
     {
         var posted = new DefaultHttpContext();
         posted.Features.Set<IHttpRequestLifetimeFeature>(new PostedLifetime(socket) { RequestAborted = cancellationToken });
         posted.Features.Set(socket.Features.Get<ClientConnection>());
+        posted.Features.Set(response);
         posted.Request.Method = HttpMethods.Post;
         posted.Request.Path = socket.Request.Path;
         posted.Request.Body = request.AsStream();
-        posted.Response.Body = response.AsStream();
+        // A call writes frames. Only a request that is rejected before it becomes a call has a body.
+        using var rejection = new MemoryStream();
+        posted.Response.Body = rejection;
         if (TokenOf(socket.Request) is { } authorization)
             posted.Request.Headers.Authorization = authorization;
         try
         {
             await _answer(posted, socket.Request);
+            if (rejection.Length > 0)
+            {
+                ReadOnlySpan<byte> line = rejection.ToArray().AsSpan().TrimEnd((byte)'\n');
+                response.BeginMessage(line.Length);
+                response.Writer.Write(line);
+            }
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {
@@ -124,7 +137,7 @@ internal sealed class GatewaySockets
         }
         finally
         {
-            await response.CompleteAsync(); // Also after a mistake of ours: the socket must not wait for more.
+            await response.Writer.CompleteAsync(); // Also after a mistake of ours: the socket must not wait for more.
         }
     }
 
@@ -164,40 +177,6 @@ internal sealed class GatewaySockets
         }
         await request.CompleteAsync();
         await ending.CancelAsync();
-    }
-
-    /// <summary>Sends each line as one message, a long one in parts as they come.</summary>
-    private static async Task SendLinesAsync(WebSocket socket, PipeReader response, CancellationToken ending, CancellationToken givingUp)
-    {
-        while (true)
-        {
-            ReadResult read = await response.ReadAsync(ending);
-            ReadOnlySequence<byte> rest = read.Buffer;
-            while (rest.PositionOf((byte)'\n') is { } end)
-            {
-                await SendAsync(socket, rest.Slice(0, end), endsLine: true, givingUp);
-                rest = rest.Slice(rest.GetPosition(1, end));
-            }
-            // The answer to a single request ends without a line break. Of a line that goes on, one byte stays for the frame that ends it.
-            long sentBytes = read.IsCompleted ? rest.Length : rest.Length > LongLineBytes ? rest.Length - 1 : 0;
-            await SendAsync(socket, rest.Slice(0, sentBytes), endsLine: read.IsCompleted, givingUp);
-            response.AdvanceTo(rest.GetPosition(sentBytes), rest.End);
-            if (read.IsCompleted)
-                return;
-        }
-    }
-
-    private static async ValueTask SendAsync(WebSocket socket, ReadOnlySequence<byte> text, bool endsLine, CancellationToken cancellationToken)
-    {
-        foreach (ReadOnlyMemory<byte> part in text)
-        {
-            for (int start = 0; start < part.Length; start += MaxFrameBytes)
-            {
-                ReadOnlyMemory<byte> frame = part[start..Math.Min(start + MaxFrameBytes, part.Length)];
-                text = text.Slice(frame.Length);
-                await socket.SendAsync(frame, WebSocketMessageType.Text, endOfMessage: endsLine && text.IsEmpty, cancellationToken);
-            }
-        }
     }
 
     /// <summary>Resets the socket when its answer is broken off, so that half a message does not look like a whole one.</summary>

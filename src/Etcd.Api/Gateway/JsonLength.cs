@@ -4,7 +4,7 @@ using Google.Protobuf.Reflection;
 
 namespace Etcd.Api.Gateway;
 
-/// <summary>A writer that takes one encoded message of a stream and finds the length of its JSON, in constant memory.</summary>
+/// <summary>A writer that takes one encoded message and finds the length of its JSON, in constant memory.</summary>
 internal sealed class JsonLength : IBufferWriter<byte>, IDisposable
 {
     private const int PartBytes = 2048;
@@ -13,7 +13,7 @@ internal sealed class JsonLength : IBufferWriter<byte>, IDisposable
     private readonly ByteCounter _text = new();
     private readonly ResponseJson _json;
 
-    public JsonLength(MessageDescriptor type, int messageBytes) => _json = new ResponseJson(_text, type, messageBytes, isPart: true);
+    public JsonLength(MessageDescriptor type, int messageBytes, bool isPart) => _json = new ResponseJson(_text, type, messageBytes, isPart);
 
     public long Bytes => _text.Count;
 

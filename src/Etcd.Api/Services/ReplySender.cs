@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -23,8 +24,12 @@ internal sealed class ReplySender(TimeProvider clock)
     {
         bool isGivenUp = false;
         await using ITimer timer = clock.CreateTimer(CatchUp, state: null, s_second, s_second);
+        if (call.WantsPreview && reply.BodyBytes > PieceBytes)
+            await ScanThreads.Enter(call.CancellationToken);
         call.FlushesSmallParts = !call.Connection.Accountant.HasBacklogRoom;
         IBufferWriter<byte> output = begin();
+        if (call.WantsPreview)
+            call.Preview(reply.Preview);
         for (bool hasMore = true; hasMore;)
         {
             int bytes = call.Connection.Accountant.HasBacklogRoom ? PieceBytes / call.ResponseCopies : SmallPieceBytes;

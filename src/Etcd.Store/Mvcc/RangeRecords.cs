@@ -100,6 +100,15 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return _next < _count;
     }
 
+    /// <summary>Writes all pairs, and begins again with the first.</summary>
+    public void Preview(IBufferWriter<byte> output)
+    {
+        while (WriteNext(output, StoredReply.SmallBytes))
+        {
+        }
+        _next = 0;
+    }
+
     /// <summary>After <see cref="LeaveBatches"/>: goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be
     /// freed. Only records that a compaction has removed are copied.</summary>
     /// <param name="newer">Pinned; belongs to this object from here on.</param>

@@ -48,6 +48,13 @@ public sealed class RangeReply : StoredReply
         return false;
     }
 
+    private protected override void WritePreview(IBufferWriter<byte> output)
+    {
+        _records!.Preview(output);
+        if (_hasTotals)
+            RangeQuery.WriteTotals(More, Count, output);
+    }
+
     private protected override bool TryMoveToPresent() => _records?.TryMoveTo(_store.PinRecords(), MaxCopiedBytes) ?? true;
 
     private protected override void Release()

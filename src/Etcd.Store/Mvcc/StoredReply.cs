@@ -35,6 +35,16 @@ public abstract class StoredReply : IDisposable
             return !_isOver && Write(output, wantedBytes);
     }
 
+    /// <summary>Writes the whole body, which <see cref="WriteNext"/> then writes again. Call it before that.</summary>
+    public void Preview(IBufferWriter<byte> output)
+    {
+        lock (_lock)
+        {
+            if (!_isOver)
+                WritePreview(output);
+        }
+    }
+
     /// <summary>Lets go of the pages of the state that was read: the records that are left are found in the store's present state.</summary>
     /// <remarks>Each time costs a look at all records that are left, so it happens in the 1st, 2nd, 4th, … call and then in every 64th.</remarks>
     /// <returns>False if the answer should be given up: it is a minute old, and a compaction has removed too much of it to keep in memory.
@@ -67,6 +77,8 @@ public abstract class StoredReply : IDisposable
     }
 
     private protected abstract bool Write(IBufferWriter<byte> output, int wantedBytes);
+
+    private protected abstract void WritePreview(IBufferWriter<byte> output);
 
     private protected abstract bool TryMoveToPresent();
 

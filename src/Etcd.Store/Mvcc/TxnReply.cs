@@ -38,6 +38,18 @@ internal sealed class TxnReply : StoredReply
         return _writtenBytes < _bytes.Length || _writtenParts < _parts.Count;
     }
 
+    private protected override void WritePreview(IBufferWriter<byte> output)
+    {
+        int written = 0;
+        foreach ((int position, RangeRecords records) in _parts)
+        {
+            output.Write(_bytes.Span[written..position]);
+            records.Preview(output);
+            written = position;
+        }
+        output.Write(_bytes.Span[written..]);
+    }
+
     private protected override bool TryMoveToPresent()
     {
         bool hasMovedAll = true;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
+using Etcd.Api.Watching;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -68,7 +69,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     /// <exception cref="RpcException">The key is longer than those of the call's own name, and there is no memory for it.</exception>
     public async IAsyncEnumerable<KeyEvent> WatchAsync(ServerCall call, ByteString key, ByteString rangeEnd, long startRevision)
     {
-        AuthView rights = await RequireReadAsync(call, key, rangeEnd);
+        (AuthView rights, WatchOwner? owner) = await RequireReadAsync(call, owner: null, key, rangeEnd);
         var wake = new WakeSignal();
         using WatchStream stream = member.Kv.Watches.OpenStream(wake.Set);
         if (call.Method.IsStreaming)
@@ -93,7 +94,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                 }
                 // As in WatchGuard: looked at after the piece was taken.
                 if (!ReferenceEquals(rights, member.Auth.Current))
-                    rights = await RequireReadAsync(call, key, rangeEnd);
+                    (rights, owner) = await RequireReadAsync(call, owner, key, rangeEnd);
                 for (int i = 0; i < piece.EventCount; i++)
                     yield return piece.Stored is { } stored ? KeyEvent.NextOf(stored) : KeyEvent.Of(piece.Event(i));
             }
@@ -104,13 +105,27 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         }
     }
 
-    /// <returns>The rights that were looked at.</returns>
-    private async ValueTask<AuthView> RequireReadAsync(ServerCall call, ByteString key, ByteString rangeEnd)
+    /// <param name="owner">Null until the watch has been checked with authentication on.</param>
+    /// <returns>The rights that were looked at, and the owner for the next check.</returns>
+    private async ValueTask<(AuthView Rights, WatchOwner? Owner)> RequireReadAsync(
+        ServerCall call, WatchOwner? owner, ByteString key, ByteString rangeEnd)
     {
         AuthView view = member.Auth.Current;
-        EtcdError? refusal =
-            view.Enabled ? view.CheckRead(await callers.ResolveAsync(call, view), key.Span, rangeEnd.Span) : PasswordPort.Check(call, view);
-        return refusal is null ? view : throw new EtcdException(refusal);
+        EtcdError? refusal;
+        if (!view.Enabled)
+        {
+            refusal = PasswordPort.Check(call, view);
+        }
+        else if (owner is not null)
+        {
+            refusal = owner.Check(view, key.Span, rangeEnd.Span);
+        }
+        else
+        {
+            Identity identity = await callers.ResolveAsync(call, view);
+            (refusal, owner) = (view.CheckRead(identity, key.Span, rangeEnd.Span), WatchOwner.Of(call, identity, view));
+        }
+        return refusal is null ? (view, owner) : throw new EtcdException(refusal);
     }
 
     private static ApplyResult Checked(ApplyResult result) => result.Error is { } refusal ? throw new EtcdException(refusal) : result;

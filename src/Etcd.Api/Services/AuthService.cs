@@ -137,10 +137,29 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         if (call.Message.Length > UsualChangeBytes && space.CheckMemory() is { } full)
             return full;
         if (request.Password.Length > 0)
-            (request.Password, request.HashedPassword) = await PrepareForLogAsync(request.Password, call.CancellationToken);
+        {
+            request.HashedPassword = await HashForChangeAsync(request, call.CancellationToken);
+            // Etcd 3.4 needs the password itself. Later releases prefer the hash.
+            if (ClusterKnowsHashes)
+                request.Password = "";
+        }
         else if (_disputed.CheckHash(request.HashedPassword) is { } disputed)
+        {
             return disputed;
+        }
         return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserChangePassword, request));
+    }
+
+    /// <summary>Keeps the stored hash if the password and the cost stay the same. Configuration tools set passwords at every run, and a new
+    /// hash would end the user's watches.</summary>
+    private async ValueTask<string> HashForChangeAsync(AuthUserChangePasswordRequest request, CancellationToken cancellationToken)
+    {
+        string fresh = await member.HashPasswordAsync(request.Password, cancellationToken);
+        return member.Auth.Current.PasswordHashOf(request.Name) is { } stored
+            && Bcrypt.CostOf(stored.Span) == Bcrypt.CostOf(Convert.FromBase64String(fresh))
+            && await member.VerifyPasswordAsync(stored.ToStringUtf8(), request.Password, cancellationToken)
+            ? stored.ToBase64()
+            : fresh;
     }
 
     /// <summary>Puts a password in the one form that every member of the cluster reads.</summary>

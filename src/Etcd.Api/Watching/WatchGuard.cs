@@ -40,7 +40,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
         try
         {
             Identity identity = await callers.ResolveAsync(call, view);
-            return new WatchPermit(view.CheckRead(identity, key.Span, rangeEnd.Span), view, OwnerOf(identity, view));
+            return new WatchPermit(view.CheckRead(identity, key.Span, rangeEnd.Span), view, WatchOwner.Of(call, identity, view));
         }
         catch (EtcdException refusal)
         {
@@ -87,7 +87,8 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
             foreach (WatchedRange watch in stream.Ranges())
             {
                 WatchOwner? owner = _owners.GetValueOrDefault(watch.WatchId) ?? late;
-                EtcdError? refusal = closed ?? (owner is null ? lateRefusal ?? EtcdError.UserEmpty : Check(view, owner, watch));
+                EtcdError? refusal = closed
+                    ?? (owner is null ? lateRefusal ?? EtcdError.UserEmpty : owner.Check(view, watch.Key.Span, watch.RangeEnd.Span));
                 if (refusal is null)
                     _owners[watch.WatchId] = owner!;
                 else
@@ -117,14 +118,6 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
             _revoked.Add(id);
     }
 
-    private static EtcdError? Check(AuthView view, WatchOwner owner, WatchedRange watch)
-    {
-        // A new password ends what was opened with a token that was given out for the old one.
-        if (owner.PasswordHash is { } then && view.PasswordHashOf(owner.UserName) is { } now && now != then)
-            return EtcdError.InvalidAuthToken;
-        return view.CheckRead(new Identity(owner.UserName, view.Revision), watch.Key.Span, watch.RangeEnd.Span);
-    }
-
     private bool HasUnowned()
     {
         lock (_lock)
@@ -136,21 +129,33 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     {
         try
         {
-            return (OwnerOf(await callers.ResolveAsync(call, view), view), null);
+            return (WatchOwner.Of(call, await callers.ResolveAsync(call, view), view), null);
         }
         catch (EtcdException refusal)
         {
             return (null, refusal.Error);
         }
     }
-
-    private WatchOwner? OwnerOf(Identity identity, AuthView view) =>
-        identity.UserName.Length == 0 ? null : new WatchOwner(identity.UserName, Callers.TokenOf(call) is not null ? view.PasswordHashOf(identity.UserName) : null);
 }
 
-/// <summary>In whose name a watch runs.</summary>
+/// <summary>In whose name a watch runs. It outlasts the token that it was opened with.</summary>
 /// <param name="PasswordHash">Stored hash of the password that the token was given out for; null without a token.</param>
-internal sealed record WatchOwner(string UserName, ByteString? PasswordHash);
+internal sealed record WatchOwner(string UserName, ByteString? PasswordHash)
+{
+    /// <returns>Null without credentials.</returns>
+    public static WatchOwner? Of(Call call, Identity identity, AuthView view) => identity.UserName.Length == 0
+        ? null
+        : new WatchOwner(identity.UserName, Callers.TokenOf(call) is not null ? view.PasswordHashOf(identity.UserName) : null);
+
+    /// <summary>Whether a running watch may go on after a change of users, roles or rights.</summary>
+    public EtcdError? Check(AuthView view, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    {
+        // A new password ends what was opened with a token that was given out for the old one.
+        if (PasswordHash is { } then && view.PasswordHashOf(UserName) is { } now && now != then)
+            return EtcdError.InvalidAuthToken;
+        return view.CheckRead(new Identity(UserName, view.Revision), key, rangeEnd);
+    }
+}
 
 /// <summary>The answer to whether somebody may watch a range.</summary>
 /// <param name="Refusal">Null if permitted.</param>

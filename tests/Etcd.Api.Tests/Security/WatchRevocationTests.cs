@@ -55,6 +55,28 @@ public sealed class WatchRevocationTests
     }
 
     [Fact]
+    public async Task SamePassword_LeavesWatchesAndObserversAlone()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync();
+        await server.Client.CallAsync<PutResponse>(PutPath, Put("app/1", "first"), server.Root);
+        (IStreamCall<IMessage, WatchResponse> watch, _) = await server.WatchAsync("app/1", "", server.Ann);
+        await using IStreamCall<IMessage, WatchResponse> owned = watch;
+        await using IStreamCall<IMessage, Protocol.Elections.LeaderResponse> observe = await ObserveAsync(server);
+        await ProclaimAsync("second"); // The observer's own watch has begun.
+
+        await server.ManageAsync("UserChangePassword", new AuthUserChangePasswordRequest { Name = "ann", Password = "annpw" });
+
+        await ProclaimAsync("third");
+
+        async Task ProclaimAsync(string value)
+        {
+            await server.Client.CallAsync<PutResponse>(PutPath, Put("app/1", value), server.Root);
+            Assert.Equal(value, Assert.Single((await watch.ReadAsync(CancellationToken.None))!.Events).Kv.Value.ToStringUtf8());
+            Assert.Equal(value, (await observe.ReadAsync(CancellationToken.None))!.Kv.Value.ToStringUtf8());
+        }
+    }
+
+    [Fact]
     public async Task OneStream_OnlyTheUncoveredWatch_IsCanceled()
     {
         await using SecuredServer server = await SecuredServer.StartAsync();
@@ -141,15 +163,21 @@ public sealed class WatchRevocationTests
     {
         await using SecuredServer server = await SecuredServer.StartAsync();
         await server.Client.CallAsync<PutResponse>(PutPath, Put("app/1", "first"), server.Root);
-        await using IStreamCall<IMessage, Protocol.Elections.LeaderResponse> observe =
-            await server.Client.OpenAsync<Protocol.Elections.LeaderResponse>("/v3electionpb.Election/Observe", server.Ann);
-        await observe.WriteAsync(new Protocol.Elections.LeaderRequest { Name = Bytes("app") }, CancellationToken.None);
-        await observe.CompleteWritesAsync();
-        Assert.Equal("first", (await observe.ReadAsync(CancellationToken.None))!.Kv.Value.ToStringUtf8());
+        await using IStreamCall<IMessage, Protocol.Elections.LeaderResponse> observe = await ObserveAsync(server);
         await LoseRightAsync(server, "revoke-permission");
         await server.Client.CallAsync<PutResponse>(PutPath, Put("app/1", "second"), server.Root);
         Etcd.Grpc.RpcException refusal = await Assert.ThrowsAsync<Etcd.Grpc.RpcException>(() => observe.ReadAsync(CancellationToken.None).AsTask());
         Assert.Equal("etcdserver: permission denied", refusal.Status.Message);
+    }
+
+    private static async Task<IStreamCall<IMessage, Protocol.Elections.LeaderResponse>> ObserveAsync(SecuredServer server)
+    {
+        IStreamCall<IMessage, Protocol.Elections.LeaderResponse> observe =
+            await server.Client.OpenAsync<Protocol.Elections.LeaderResponse>("/v3electionpb.Election/Observe", server.Ann);
+        await observe.WriteAsync(new Protocol.Elections.LeaderRequest { Name = Bytes("app") }, CancellationToken.None);
+        await observe.CompleteWritesAsync();
+        Assert.Equal("first", (await observe.ReadAsync(CancellationToken.None))!.Kv.Value.ToStringUtf8());
+        return observe;
     }
 
     private static async Task LoseRightAsync(SecuredServer server, string way)

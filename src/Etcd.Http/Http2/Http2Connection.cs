@@ -45,6 +45,7 @@ internal sealed class Http2Connection
     private int _arrivedWhole;
     private int _putOff; // So many at the front of _arrived did not start in the last round.
     private int _lastStreamId;
+    private int _lastCancelled; // The stream of the client's last RST_STREAM.
     private long _resized, _resizedSince;
     private bool _hasSettings;
     private bool _isClosing; // Under the gate.
@@ -231,7 +232,7 @@ internal sealed class Http2Connection
                 TakeData(frame, payload);
                 break;
             case FrameType.Headers:
-                _block.Begin(frame, FrameRules.WithoutPriority(frame, FrameRules.WithoutPadding(frame, payload)));
+                _block.Begin(frame, FrameRules.WithoutPadding(frame, payload));
                 TakeHeaders();
                 break;
             case FrameType.Continuation:
@@ -239,7 +240,7 @@ internal sealed class Http2Connection
                 TakeHeaders();
                 break;
             case FrameType.Priority:
-                FrameRules.RequireStream(frame, isStream: true);
+                TakePriority(frame, payload);
                 break;
             case FrameType.ResetStream:
                 TakeReset(frame, payload);
@@ -277,13 +278,19 @@ internal sealed class Http2Connection
             if (!_streams.TryGet(frame.StreamId, out Http2Stream? stream))
             {
                 _streams.ReturnCredit(payload.Length);
+                if (WasClosedByClient(frame.StreamId))
+                    _writer.WriteReset(frame.StreamId, ErrorCode.StreamClosed);
                 return;
             }
-            // RFC 9113 §5.1, "half-closed (remote)"; §6.9.1.
-            if (stream.IsRequestOver || !stream.ReceiveWindow.Take(payload.Length))
+            // RFC 9113 §5.1, "half-closed (remote)"; §6.9.1; §8.1.1.
+            ErrorCode error = stream.IsRequestOver ? ErrorCode.StreamClosed
+                : !stream.ReceiveWindow.Take(payload.Length) ? ErrorCode.FlowControlError
+                : !stream.TryCount(data.Length, frame.Has(FrameFlags.EndStream)) ? ErrorCode.ProtocolError
+                : ErrorCode.NoError;
+            if (error != ErrorCode.NoError)
             {
                 _streams.ReturnCredit(payload.Length);
-                _streams.Refuse(stream, stream.IsRequestOver ? ErrorCode.StreamClosed : ErrorCode.FlowControlError);
+                _streams.Refuse(stream, error);
                 return;
             }
             stream.Receive(data, frame.Has(FrameFlags.EndStream));
@@ -305,6 +312,8 @@ internal sealed class Http2Connection
             return;
         }
         RequestHead? head = _decoder.ReadRequest(_block.Bytes);
+        if (_block.DependsOnItself)
+            head = null;
         lock (_writer.Gate)
         {
             if (_isClosing)
@@ -324,12 +333,38 @@ internal sealed class Http2Connection
         lock (_writer.Gate)
         {
             if (!_streams.TryGet(id, out Http2Stream? stream))
-                return; // On its way when the stream ended.
+            {
+                // RFC 9113 §5.1.1. Otherwise these trailers were on their way when the stream ended.
+                if (WasClosedByClient(id))
+                    throw FrameRules.Broken($"a Headers frame on stream {id}, which is closed");
+                return;
+            }
             // RFC 9113 §5.1, "half-closed (remote)"; §8.1: trailers end the request.
-            if (stream.IsRequestOver || !areTrailers || !_block.EndsStream)
+            if (stream.IsRequestOver || !areTrailers || !_block.EndsStream || _block.DependsOnItself || !stream.TryCount(0, isLast: true))
                 _streams.Refuse(stream, stream.IsRequestOver ? ErrorCode.StreamClosed : ErrorCode.ProtocolError);
             else
                 stream.Receive([], isLast: true);
+        }
+    }
+
+    /// <summary>Whether the client knew that a stream which is not open was closed: it has ended, cancelled or skipped that stream. Frames
+    /// may still be on their way only on a stream that this side has reset (RFC 9113 §5.1, "closed"). Under the gate.</summary>
+    /// <remarks>To need no list of streams, it excuses all up to the highest that was reset.</remarks>
+    private bool WasClosedByClient(int id) => id <= _lastStreamId && (id > _writer.HighestReset || id == _lastCancelled);
+
+    /// <summary>Priorities have no effect, but their frames must be well-formed (RFC 9113 §6.3).</summary>
+    private void TakePriority(in FrameHeader frame, ReadOnlySpan<byte> payload)
+    {
+        FrameRules.RequireStream(frame, isStream: true);
+        FrameRules.RequireLength(payload, FrameRules.PriorityBytes);
+        if (!FrameRules.DependsOnItself(frame, payload))
+            return;
+        lock (_writer.Gate)
+        {
+            if (_streams.TryGet(frame.StreamId, out Http2Stream? stream))
+                _streams.Refuse(stream, ErrorCode.ProtocolError);
+            else
+                _writer.WriteReset(frame.StreamId, ErrorCode.ProtocolError);
         }
     }
 
@@ -339,6 +374,7 @@ internal sealed class Http2Connection
         FrameRules.RequireStream(frame, isStream: true);
         // Compat: as grpc-go, no error for a stream that was never opened (RFC 9113 §6.4 wants one). Clients in C, Python and others send this
         // for calls whose deadline passes before their headers leave.
+        _lastCancelled = frame.StreamId;
         Http2Stream? stream;
         lock (_writer.Gate)
         {

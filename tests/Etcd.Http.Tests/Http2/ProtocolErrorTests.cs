@@ -23,6 +23,8 @@ public sealed class ProtocolErrorTests
     [InlineData(Headers, 4, 3, "80", ErrorCode.CompressionError)]
     [InlineData(Headers, 0x24, 3, "0000", ErrorCode.FrameSizeError)]
     [InlineData(Priority, 0, 0, "0000000000", ErrorCode.ProtocolError)]
+    [InlineData(Priority, 0, 1, "00000003", ErrorCode.FrameSizeError)]
+    [InlineData(Priority, 0, 3, "0000000100", null)]
     [InlineData(Reset, 0, 0, "00000000", ErrorCode.ProtocolError)]
     [InlineData(Reset, 0, 3, "00000000", null)] // Never opened, see RequestTests.
     [InlineData(Reset, 0, 1, "000000", ErrorCode.FrameSizeError)]
@@ -62,6 +64,9 @@ public sealed class ProtocolErrorTests
     [Theory]
     [InlineData(Headers, 5, 3, "82", ErrorCode.ProtocolError)] // No path.
     [InlineData(Headers, 4, 1, "0001610162", ErrorCode.ProtocolError)] // Trailers that do not end the stream.
+    [InlineData(Headers, 0x25, 3, "8000000300828486", ErrorCode.ProtocolError)] // It depends on itself, as do the next two.
+    [InlineData(Priority, 0, 1, "0000000100", ErrorCode.ProtocolError)]
+    [InlineData(Priority, 0, 3, "0000000300", ErrorCode.ProtocolError)]
     [InlineData(Window, 0, 1, "00000000", ErrorCode.ProtocolError)]
     [InlineData(Window, 0, 1, "7fffffff", ErrorCode.FlowControlError)]
     public async Task Frame_AgainstTheRulesOfItsStream_EndsThatStream(byte type, byte flags, int stream, string payload, ErrorCode expected)
@@ -81,6 +86,60 @@ public sealed class ProtocolErrorTests
         await client.RequestAsync(1, [1]);
         await client.SendAsync(FrameType.Data, FrameFlags.None, 1, [2]);
         Assert.Equal(ErrorCode.StreamClosed, (await client.ReceiveAsync(FrameType.ResetStream)).Code);
+    }
+
+    [Theory]
+    [InlineData("ended", Data)]
+    [InlineData("ended", Headers)]
+    [InlineData("cancelled", Data)]
+    [InlineData("cancelled", Headers)]
+    [InlineData("skipped", Headers)]
+    public async Task Frame_OnAStreamThatTheClientHasClosed_IsAnError(string how, byte type)
+    {
+        await using TestConnection client = await TestConnection.OpenAsync(RespondAsync);
+        FrameFlags end = how == "cancelled" ? FrameFlags.None : FrameFlags.EndStream;
+        await client.SendAsync(FrameType.Headers, FrameFlags.EndHeaders | end, how == "skipped" ? 3 : 1, TestConnection.Get);
+        await client.ReceiveAsync(how == "cancelled" ? FrameType.ResetStream : FrameType.Headers);
+        if (how == "cancelled")
+            await client.SendNumberAsync(FrameType.ResetStream, 1, (int)ErrorCode.Cancel);
+
+        await client.SendAsync((FrameType)type, FrameFlags.EndHeaders | FrameFlags.EndStream, 1, TestConnection.Get);
+
+        Frame error = await client.ReceiveAsync(type == Data ? FrameType.ResetStream : FrameType.GoAway);
+        Assert.Equal(type == Data ? ErrorCode.StreamClosed : ErrorCode.ProtocolError, error.Code);
+    }
+
+    [Fact]
+    public async Task Frames_OnTheirWayWhenTheServerResetTheStream_AreIgnored()
+    {
+        await using TestConnection client = await TestConnection.OpenAsync(RespondAsync);
+        await client.SendAsync(FrameType.Headers, FrameFlags.EndHeaders, 1, TestConnection.Get);
+        Assert.Equal(ErrorCode.NoError, (await client.ReceiveAsync(FrameType.ResetStream)).Code);
+
+        await client.SendAsync(FrameType.Data, FrameFlags.None, 1, [1]);
+        await client.SendAsync(FrameType.Headers, FrameFlags.EndHeaders | FrameFlags.EndStream, 1, TestConnection.Literal("a", "b"));
+
+        await client.SendAsync(FrameType.Ping, FrameFlags.None, 0, new byte[8]);
+        Assert.Equal(FrameType.Ping, (await client.ReceiveAsync())!.Type);
+    }
+
+    [Theory]
+    [InlineData("1", true)]
+    [InlineData("3", true)]
+    [InlineData("4", false)]
+    [InlineData("5", true)]
+    [InlineData("four", true)]
+    public async Task Body_OfFourBytes_MustMatchItsContentLength(string length, bool isMalformed)
+    {
+        await using TestConnection client = await TestConnection.OpenAsync(WaitAsync);
+        await client.SendAsync(
+            FrameType.Headers, FrameFlags.EndHeaders, 1, [.. TestConnection.Get, .. TestConnection.Literal("content-length", length)]);
+        await client.SendAsync(FrameType.Data, FrameFlags.None, 1, [1, 2]);
+        await client.SendAsync(FrameType.Data, FrameFlags.EndStream, 1, [3, 4]);
+        await client.SendAsync(FrameType.Ping, FrameFlags.None, 0, new byte[8]);
+
+        Frame next = (await client.ReceiveAsync())!;
+        Assert.Equal(isMalformed, next is { Type: FrameType.ResetStream, Code: ErrorCode.ProtocolError });
     }
 
     [Fact]
@@ -230,6 +289,13 @@ public sealed class ProtocolErrorTests
         await sending;
         await client.PingAsync();
         Assert.Equal(Requests, started);
+    }
+
+    private static Task RespondAsync(Http2Stream stream)
+    {
+        stream.Begin(new HeaderList(200));
+        stream.End();
+        return Task.CompletedTask;
     }
 
     private static async Task WaitAsync(Http2Stream stream)

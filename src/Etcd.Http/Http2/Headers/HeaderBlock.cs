@@ -25,6 +25,9 @@ internal sealed class HeaderBlock(int maxBytes, ConnectionMemory memory)
     /// <summary>The client sends nothing more on this stream.</summary>
     public bool EndsStream { get; private set; }
 
+    /// <inheritdoc cref="FrameRules.DependsOnItself"/>
+    public bool DependsOnItself { get; private set; }
+
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
 
     public void Begin(in FrameHeader frame, ReadOnlySpan<byte> payload)
@@ -33,7 +36,9 @@ internal sealed class HeaderBlock(int maxBytes, ConnectionMemory memory)
         StreamId = frame.StreamId;
         EndsStream = frame.Has(FrameFlags.EndStream);
         (_length, _charged) = (0, 0);
-        Add(frame, payload);
+        bool hasPriority = frame.Has(FrameFlags.Priority);
+        DependsOnItself = hasPriority && FrameRules.DependsOnItself(frame, payload);
+        Add(frame, hasPriority ? payload[FrameRules.PriorityBytes..] : payload);
     }
 
     public void Continue(in FrameHeader frame, ReadOnlySpan<byte> payload)

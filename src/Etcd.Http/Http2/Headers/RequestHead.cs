@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Etcd.Http.Http2.Headers;
 
 /// <summary>The headers of a request. Immutable, and shared by requests that are alike.</summary>
@@ -16,6 +18,9 @@ public sealed class RequestHead
         foreach (HeaderField field in fields)
             bytes += field.TableBytes;
         ExtraBytes = sizeof(char) * Math.Max(bytes - UsualBytes, 0);
+        // Compat: Go takes a length that is not a number for 0.
+        if (Find("content-length") is { } length)
+            ContentLength = long.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : 0;
     }
 
     public string Method { get; }
@@ -33,6 +38,9 @@ public sealed class RequestHead
 
     /// <summary>Memory that a long head takes beyond the usual.</summary>
     public int ExtraBytes { get; }
+
+    /// <summary>The length of the body, if the client has announced it.</summary>
+    internal long? ContentLength { get; }
 
     /// <summary>What answers requests with this head; null before the first one. Belongs to the thread that reads the connection.</summary>
     internal RequestRoute? Route { get; set; }

@@ -99,7 +99,14 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
         Encoding.Latin1.GetBytes(problem, payload[8..]);
     }
 
-    public void WriteReset(int streamId, ErrorCode code) => WriteNumber(FrameType.ResetStream, streamId, (int)code);
+    /// <summary>The highest stream that this side has reset; 0 if none.</summary>
+    public int HighestReset { get; private set; }
+
+    public void WriteReset(int streamId, ErrorCode code)
+    {
+        HighestReset = Math.Max(HighestReset, streamId);
+        WriteNumber(FrameType.ResetStream, streamId, (int)code);
+    }
 
     public void WriteWindowUpdate(int streamId, int bytes) => WriteNumber(FrameType.WindowUpdate, streamId, bytes);
 

@@ -31,6 +31,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     private int _contentBytes;
     // Received, and not yet given back to the connection's window.
     private int _heldBytes;
+    private long _receivedBytes;
     private bool _isParked;
     private FlowWindow _receiveWindow;
     private FlowWindow _sendWindow;
@@ -237,13 +238,18 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         (_sendWindow, _receiveWindow) = (new FlowWindow(sendBytes), new FlowWindow(receiveBytes));
         (IsStarted, IsEnding) = (false, false);
         (UnsentHead, Trailers) = (null, null);
-        (_contentBytes, _heldBytes, WrittenBytes) = (0, 0, 0);
+        (_contentBytes, _heldBytes, _receivedBytes, WrittenBytes) = (0, 0, 0, 0);
         if (_source?.TryReset() == false)
         {
             _source.Dispose();
             _source = null;
         }
     }
+
+    /// <summary>Counts a part of the request body. Under the gate.</summary>
+    /// <returns>False if the body differs from its <c>content-length</c> (RFC 9113 §8.1.1).</returns>
+    internal bool TryCount(int bytes, bool isLast) =>
+        Head.ContentLength is not { } length || (_receivedBytes += bytes) == length || (_receivedBytes < length && !isLast);
 
     /// <summary>Takes a part of the request body. Under the gate.</summary>
     internal void Receive(ReadOnlySpan<byte> data, bool isLast)

@@ -11,4 +11,10 @@ public sealed record ProxyOptions
 
     /// <summary>Between two looks at the cluster's members.</summary>
     public TimeSpan RefreshInterval { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The largest request that the members accept.</summary>
+    public int MaxRequestBytes { get; set; }
+
+    /// <summary>A body is kept in memory for the next member. As JSON or as a form, it is up to three times as long as its request.</summary>
+    internal int MaxBodyBytes => (int)Math.Clamp(3L * MaxRequestBytes, 16 << 20, Array.MaxLength);
 }

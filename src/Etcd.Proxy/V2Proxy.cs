@@ -62,7 +62,7 @@ public sealed class V2Proxy : IAsyncDisposable
     {
         string method = ProxyMetrics.MethodOf(context);
         _metrics.Requests.With(method).Increment();
-        if (await Forwarder.ReadBodyAsync(context, Forwarder.LargeBodyBytes) is not { } body)
+        if (await Forwarder.ReadBodyAsync(context, _options.MaxBodyBytes, "; raise the proxy's --max-request-bytes") is not { } body)
             return;
         long started = _clock.GetTimestamp();
         MemberEndpoint[] endpoints = _directory.Available;

@@ -145,6 +145,31 @@ public sealed class LargeTransferTests
     }
 
     [Fact]
+    public async Task Put_BeyondKestrelsLimit_FollowsMaxRequestBytes()
+    {
+        const int Limit = 24 << 20;
+        await using ApiServer server =
+            await ApiServer.StartAsync(new ApiOptions { MaxRequestBytes = Limit }, static member => member with { MaxRequestBytes = Limit });
+        // Nearly the limit, with as many escapes as .NET's encoder makes of random bytes.
+        string value = string.Concat(Enumerable.Repeat(new string('A', 63) + "\\u002B", (Limit - 1000) / 48));
+
+        using HttpResponseMessage put = await PostAsync(server, "/v3/kv/put", $$"""{"key":"aw==","value":"{{value}}"}""", isChunked: false);
+
+        Assert.Equal(HttpStatusCode.OK, put.StatusCode);
+    }
+
+    [Fact]
+    public async Task Stream_OverHttp1_TakesMoreThanKestrelsLimit()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        string renewals = string.Concat(Enumerable.Repeat($$"""{"ID":1{{new string(' ', 1 << 20)}}}""", 30));
+
+        using HttpResponseMessage response = await PostAsync(server, "/v3/lease/keepalive", renewals, isChunked: true);
+
+        Assert.Equal(30, (await response.Content.ReadAsStringAsync()).AsSpan().Count("\"result\""));
+    }
+
+    [Fact]
     public async Task WebSocket_ThatIsNotRead_IsResetWhenTheBacklogIsHalfFull()
     {
         await using ApiServer server = await ApiServer.StartAsync();

@@ -136,7 +136,7 @@ public sealed class V2ProxyTests
     public async Task Body_BeyondTheLimit_IsRefused()
     {
         await using RunningProxy proxy = await RunningProxy.StartAsync(new ProxyOptions(), s_dialer, "http://127.0.0.1:1");
-        using var content = new ByteArrayContent(new byte[Forwarding.Forwarder.LargeBodyBytes + 1]);
+        using var content = new ByteArrayContent(new byte[new ProxyOptions().MaxBodyBytes + 1]);
         using HttpResponseMessage answer = await proxy.Web.Client.PutAsync("/v2/keys/a", content, Cancellation);
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, answer.StatusCode);
     }

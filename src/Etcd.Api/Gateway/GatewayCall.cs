@@ -8,6 +8,7 @@ using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Etcd.Api.Gateway;
@@ -52,6 +53,9 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         // A stream may be silent for hours.
         if (!Method.HasSingleRequest && context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
+        // The reader limits each message, and says why. Kestrel's limit is left only for the framing of a single request's chunks.
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize += Method.HasSingleRequest && context.Request.ContentLength is null ? 2L * maxJsonBytes : null;
     }
 
     public override ReadOnlyMemory<byte> Message => _message;

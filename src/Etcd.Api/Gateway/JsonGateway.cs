@@ -40,7 +40,8 @@ public sealed class JsonGateway
     internal JsonGateway(IMember member, MemberGate gate, CallRecorder recorder, ServerMethodTable methods, ApiOptions options)
     {
         (_member, _gate, _recorder, _isManaged) = (member, gate, recorder, options.IsManaged);
-        _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
+        // Base64 makes four bytes of three. Some encoders escape its + and /, which adds a tenth.
+        _maxJsonBytes = (int)Math.Min(Math.Max(options.WatchFragmentBytes * 4 / 3, options.MaxRequestBytes * 3L / 2), Array.MaxLength);
         // Protobuf's descriptors take megabytes to build, and most members never get a call of the gateway.
         _routes = new(() => GatewayRoutes.Bind(methods), LazyThreadSafetyMode.PublicationOnly);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);

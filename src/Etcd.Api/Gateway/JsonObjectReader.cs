@@ -48,11 +48,14 @@ internal sealed class JsonObjectReader(ServerCall call, ICallGate gate, HttpRequ
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(seenBytes));
                 return (null, true);
             }
+            // A scan begins again with an unfinished value, so a long one waits until the object can have ended.
+            bool mustScan = seenBytes - scannedBytes <= CallMemory.SmallBodyBytes || read.IsCompleted
+                || read.Buffer.Slice(seenBytes).PositionOf((byte)'}') is not null;
             seenBytes = read.Buffer.Length;
             SequencePosition consumed = read.Buffer.End; // Also after a failure the pipe must be told how much was read.
             try
             {
-                if (ScanOrExplain(read, ref state, ref scannedBytes))
+                if (mustScan && ScanOrExplain(read, ref state, ref scannedBytes))
                 {
                     consumed = read.Buffer.GetPosition(scannedBytes);
                     if (!hasTurn && scannedBytes > CallMemory.TinyBytes)

@@ -81,7 +81,8 @@ public sealed class ServerOptions
     public int MaxRequestBytes
     {
         get => Member.MaxRequestBytes;
-        set => (Member.MaxRequestBytes, Api.MaxRequestBytes, Grpc.MaxReceiveMessageBytes) = (value, value, value + GrpcServerOptions.MessageSlackBytes);
+        set => (Member.MaxRequestBytes, Api.MaxRequestBytes, Proxy.Options.MaxRequestBytes, Grpc.MaxReceiveMessageBytes) =
+            (value, value, value, value + GrpcServerOptions.MessageSlackBytes);
     }
 
     public bool UnsafeNoFsync { get => Member.UnsafeNoFsync; set => Member.UnsafeNoFsync = value; }

@@ -9,9 +9,6 @@ namespace Etcd.Proxy.Forwarding;
 /// <param name="client">Follows no redirects; stays the caller's.</param>
 internal sealed class Forwarder(HttpMessageInvoker client)
 {
-    /// <summary>Values of keys are a few kilobytes; the v3 API's limit for a request is 1.5 MiB.</summary>
-    public const int LargeBodyBytes = 16 * 1024 * 1024;
-
     /// <summary>For names and addresses.</summary>
     public const int SmallBodyBytes = 64 * 1024;
 
@@ -25,8 +22,9 @@ internal sealed class Forwarder(HttpMessageInvoker client)
     }
 
     /// <summary>Reads the whole body, so that it can be sent more than once.</summary>
+    /// <param name="fix">The end of the error's text.</param>
     /// <returns>Null if it is too large; that has been answered.</returns>
-    public static async Task<byte[]?> ReadBodyAsync(HttpContext context, int mostBytes)
+    public static async Task<byte[]?> ReadBodyAsync(HttpContext context, int mostBytes, string fix = "")
     {
         var body = new MemoryStream();
         byte[] buffer = new byte[CopyBytes];
@@ -34,7 +32,8 @@ internal sealed class Forwarder(HttpMessageInvoker client)
         {
             if (body.Length + read > mostBytes)
             {
-                await RefuseAsync(context, StatusCodes.Status413PayloadTooLarge, $"httpproxy: the request body is larger than {mostBytes} bytes");
+                await RefuseAsync(
+                    context, StatusCodes.Status413PayloadTooLarge, $"httpproxy: the request body is larger than {mostBytes} bytes{fix}");
                 return null;
             }
             body.Write(buffer, 0, read);

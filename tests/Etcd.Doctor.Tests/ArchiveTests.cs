@@ -23,6 +23,18 @@ public sealed class ArchiveTests
         Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 archive status", finding.Cure);
     }
 
+    [Theory]
+    [InlineData(200, "member m2 does not follow the archive, which other members keep current")]
+    [InlineData(100, "member m2 has an archive that lags")]
+    public void Archive_LagsForOneMember_IsComparedWithTheOthers(int othersNewest, string expected)
+    {
+        const string Newest = "etcd_archive_newest_recoverable_timestamp_seconds";
+        const string Lag = "etcd_health_problem_info{check=\"archive-writing\",level=\"warning\",summary=\"has an archive that lags\"} 1\n";
+        string others = $"{Reports}{Newest} {othersNewest}\n";
+        Finding finding = Archiving(others, $"{Reports}{Lag}{Newest} 100\netcd_archive_lag_seconds 72\n", others).OnlyFinding();
+        Assert.Equal(expected, finding.What);
+    }
+
     [Fact]
     public void Archive_OneMemberHasNone_NamesIt()
     {

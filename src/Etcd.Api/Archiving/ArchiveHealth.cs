@@ -86,6 +86,7 @@ internal static class ArchiveHealth
         }
         if (lags)
         {
+            // Doctor and `etcdctl archive status` know this finding by its texts, and compare it with the other members' views.
             string lag = GoDuration.Format(TimeSpan.FromSeconds((long)status.Lag.TotalSeconds));
             string message = $"the writes of the last {lag} cannot be restored yet";
             return [new(Writing, HealthLevel.Warning, "has an archive that lags", message, Wait)];

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Doctor.Checks;
 
@@ -60,6 +61,18 @@ internal static class ArchiveCheck
                 Fix = "stop or upgrade it, and point its clients at the restored cluster",
                 Cure = cures.At(member, "endpoint", "status"),
             });
+    }
+
+    /// <summary>A member that has not seen the archive grow, as when its disk hangs, reports a lag that only it has.</summary>
+    public static HealthProblem Correct(HealthProblem problem, MemberFacts member, ClusterFacts facts)
+    {
+        const string Newest = "etcd_archive_newest_recoverable_timestamp_seconds";
+        bool isOutdated = problem.Summary == "has an archive that lags" && facts.Answering.Any(other =>
+            other.Metrics.Sum(Newest) > member.Metrics.Sum(Newest) && other.Metrics.Sum("etcd_archive_lag_seconds") < 60);
+        return !isOutdated ? problem : new HealthProblem(problem.Level, "does not follow the archive, which other members keep current")
+        {
+            Fix = "check the disk of its data directory, and that it reaches the archive",
+        };
     }
 
     private static bool HasProblem(MetricSamples metrics) =>

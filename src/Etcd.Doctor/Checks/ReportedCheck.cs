@@ -12,7 +12,8 @@ internal static class ReportedCheck
     private static readonly string[] s_judgedHere = [QuorumCheck.Name, "alarms", "disk", "memory"];
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering
-        .SelectMany(static member => member.Problems.Select(reported => (Member: member, reported.Check, reported.Problem)))
+        .SelectMany(member => member.Problems.Select(reported =>
+            (Member: member, reported.Check, Problem: ArchiveCheck.Correct(reported.Problem, member, facts))))
         .Where(static row => !s_judgedHere.Contains(row.Check) && !DiskCheck.Repeats(row.Member, row.Check))
         .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause))
         .Select(same => Describe(same.Key.Check, same.First().Problem, [.. same.Select(static row => row.Member).Distinct()], cures));

@@ -26,6 +26,20 @@ public sealed class ArchiveReportTests
         Assert.Equal(expected, (string?)JsonNode.Parse(report.ToJson())!["problems"]!.AsArray().SingleOrDefault()?["message"]);
     }
 
+    [Theory]
+    [InlineData(90UL, 0, true)]
+    [InlineData(90UL, 60_000, false)]
+    [InlineData(50UL, 0, false)]
+    public void Lag_OfAMember_CountsUnlessAnotherHasSeenTheArchiveKeepUp(ulong writersIndex, long writersLagMs, bool isHealthy)
+    {
+        ArchiveStatusResponse writer = Status(1, "a", Url, Week), hung = Status(2, "b", Url, Week);
+        writer.Spans.Add(new ArchiveSpan { ToRevision = 5 });
+        (writer.RestorableIndex, writer.LagMs, hung.RestorableIndex, hung.LagMs) = (writersIndex, writersLagMs, 50, 72_000);
+        hung.Problems.Add(new ArchiveFault { Message = "the writes of the last 1m12s cannot be restored yet" });
+
+        Assert.Equal(isHealthy, new StatusReport([hung, writer]).IsHealthy);
+    }
+
     [Fact]
     public void Writer_ThatDidNotRespond_IsNotHealthy()
     {

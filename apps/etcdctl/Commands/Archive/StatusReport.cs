@@ -11,20 +11,28 @@ namespace Etcdctl.Commands.Archive;
 /// <summary>The archive as the best informed of some members sees it, with the problems of all of them.</summary>
 internal sealed class StatusReport
 {
+    /// <summary>A member reports a lag from this many milliseconds on, with a message that has this end.</summary>
+    private const long LongestLagMs = 60_000;
+    private const string LagMessageEnd = " cannot be restored yet";
+
     private readonly ArchiveStatusResponse _status;
     private readonly Problem[] _problems;
+    private readonly string[] _outdated;
     private readonly bool _isStarting, _hasAskedWriter, _keepsSettings, _keepsCas, _isFenced, _isForked;
 
     /// <param name="statuses">At least one has a URL.</param>
     public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
     {
         _status = statuses.Where(static one => one.Url.Length > 0)
-            .MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
+            .MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.RestorableIndex, one.WriterId == one.Header.MemberId))!;
         _isStarting = _status.Spans.Count == 0 && statuses.All(static one => one.Starting || one.Problems.Count == 0);
         _hasAskedWriter = _status.WriterId == 0 || statuses.Any(one => one.Header.MemberId == _status.WriterId);
         (_keepsSettings, _keepsCas) = (statuses.Any(static one => one.KeepsSettings), statuses.Any(static one => one.KeepsCas));
         (_isFenced, _isForked) = (statuses.Any(static one => one.Fenced), statuses.Any(static one => one.Forked));
-        _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherSettingsOf(one)).Select(fault => (fault, one.Member)))
+        _outdated = [.. statuses.Where(one => one.Problems.Any(fault => IsOutdated(one, fault))).Select(static one => one.Member)];
+        _problems = [.. statuses
+            .SelectMany(one => one.Problems.Where(fault => !IsOutdated(one, fault)).Concat(OtherSettingsOf(one))
+                .Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
             .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
     }
@@ -90,6 +98,8 @@ internal sealed class StatusReport
             Line("unknown", "the writer did not respond; only it reports missing objects and problems with bases, proofs and retention");
         if (Silent.Count > 0)
             Line("unknown", $"no response from {string.Join(", ", Silent)}");
+        foreach (string member in _outdated)
+            Line("note", $"{member} does not follow the archive, which other members keep current; `etcdctl doctor` checks that member");
         foreach (Problem problem in _problems)
         {
             Line("problem", $"{string.Join(", ", problem.Members)}: {problem.Message}");
@@ -159,6 +169,11 @@ internal sealed class StatusReport
         json.WriteNumber("revision", revision);
         json.WriteEndObject();
     }
+
+    /// <summary>Whether a member reports a lag only because it has not seen the archive grow, as when its disk hangs.</summary>
+    private bool IsOutdated(ArchiveStatusResponse other, ArchiveFault fault) =>
+        fault.Message.EndsWith(LagMessageEnd, StringComparison.Ordinal) && _status.LagMs < LongestLagMs
+        && _status.RestorableIndex > other.RestorableIndex;
 
     private IEnumerable<ArchiveFault> OtherSettingsOf(ArchiveStatusResponse other)
     {

@@ -49,6 +49,9 @@ public sealed class ScriptedStream<TRequest, TResponse> : IStreamCall<TRequest, 
 
     public bool IsDisposed { get; private set; }
 
+    /// <summary>Completes when the client has closed its half, and the test has read all requests.</summary>
+    public Task HalfClosed => _requests.Reader.Completion;
+
     public async Task<TRequest> NextRequestAsync() => await _requests.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
     public void Answer(TResponse response) => _responses.Writer.TryWrite(response);

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Etcd.Client.Connections;
-using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -53,16 +52,9 @@ public sealed class LeaseClient : ILeaseClient
         CallOptions options = Calls.RequireLeader with { Timeout = _connection.RequestTimeout };
         IStreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
             await Calls.OpenAsync(_connection, LeaseMethods.KeepAlive, options, cancellationToken).ConfigureAwait(false);
-        await using var closing = call.ConfigureAwait(false);
-        try
-        {
-            await call.WriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcException)
-        {
-            // The next read returns the server's reason.
-        }
-        LeaseKeepAliveResponse? response = await Calls.ReadAsync(call, cancellationToken).ConfigureAwait(false);
+        Task<LeaseKeepAliveResponse?> renewal = call.ExchangeOnceAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellationToken);
+        await Calls.TranslateAsync(renewal).ConfigureAwait(false);
+        LeaseKeepAliveResponse? response = await renewal.ConfigureAwait(false);
         return response is { TTL: > 0 } ? response : throw new EtcdClientException(EtcdError.LeaseNotFound);
     }
 
@@ -107,7 +99,7 @@ public sealed class LeaseClient : ILeaseClient
             {
                 needsToken = true;
             }
-            catch (EtcdClientException problem) when (MayPass(problem.Code) && (hasBegun || !problem.IsLasting))
+            catch (EtcdClientException problem) when (MayPass(problem) && (hasBegun || !problem.IsLasting))
             {
                 // Tried again as long as the lease is alive.
             }
@@ -128,5 +120,6 @@ public sealed class LeaseClient : ILeaseClient
     internal static long Seconds(TimeSpan timeToLive) => (long)Math.Ceiling(timeToLive.TotalSeconds);
 
     // Errors such as a missing permission do not go away with another attempt.
-    private static bool MayPass(StatusCode code) => RetryPolicy.IsTemporary(code) || code is StatusCode.ResourceExhausted or StatusCode.Aborted;
+    private static bool MayPass(EtcdClientException problem) => RetryPolicy.IsTemporary(problem.Code)
+        || problem.Code is StatusCode.ResourceExhausted or StatusCode.Aborted;
 }

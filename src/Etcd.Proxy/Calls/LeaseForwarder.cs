@@ -94,9 +94,9 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
     /// <summary>A stream for each renewal: a refusal ends a stream, and is then about this lease and no other.</summary>
     private async Task<ReadOnlyMemory<byte>> AskOnceAsync(long leaseId, Metadata headers, CancellationToken limit)
     {
-        await using IStreamCall<RawMessage, RawMessage> stream = await upstream.OpenAsync($"/{Service}/LeaseKeepAlive", headers, limit);
-        await stream.WriteAsync(new RawMessage(new LeaseKeepAliveRequest { ID = leaseId }.ToByteArray()), limit);
-        return (await stream.ReadAsync(limit) ?? throw new RpcException(EtcdError.Timeout)).Bytes;
+        IStreamCall<RawMessage, RawMessage> stream = await upstream.OpenAsync($"/{Service}/LeaseKeepAlive", headers, limit);
+        var request = new RawMessage(new LeaseKeepAliveRequest { ID = leaseId }.ToByteArray());
+        return (await stream.ExchangeOnceAsync(request, limit) ?? throw new RpcException(EtcdError.Timeout)).Bytes;
     }
 
     private static bool IsAboutTheCluster(GrpcStatus status) => status == EtcdError.NoLeader || status == EtcdError.Timeout;

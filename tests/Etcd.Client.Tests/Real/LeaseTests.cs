@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Real;
@@ -24,6 +25,22 @@ public class LeaseTests(RealEtcdFixture fixture)
         await client.Lease.RevokeAsync(lease, Cancelled);
         Assert.Null(await client.Kv.GetAsync("lease/key", Cancelled));
         Assert.Equal(-1, (await client.Lease.TimeToLiveAsync(lease, withKeys: false, Cancelled)).TTL);
+    }
+
+    [Fact]
+    public async Task KeepAliveOnce_CountsAsOkAtTheServer()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        using var client = new EtcdClient(server.Endpoint);
+        using var http = new HttpClient();
+
+        await client.Lease.KeepAliveOnceAsync((await client.Lease.GrantAsync(60, leaseId: 0, Cancelled)).ID, Cancelled);
+
+        string? ended = null;
+        await Wait.UntilAsync(async () => (ended = (await http.GetStringAsync($"http://{server.Endpoint}/metrics", Cancelled)).Split('\n')
+            .FirstOrDefault(static line => line.StartsWith("grpc_server_handled_total", StringComparison.Ordinal)
+                && line.Contains("LeaseKeepAlive", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal))) is not null);
+        Assert.Contains("grpc_code=\"OK\"", ended, StringComparison.Ordinal);
     }
 
     [Fact]

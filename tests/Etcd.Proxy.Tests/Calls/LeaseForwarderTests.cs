@@ -1,8 +1,10 @@
 using Etcd.Foundation.Metrics;
+using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Proxy.Calls;
+using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
 using Google.Protobuf;
 using MemberStream = Etcd.TestKit.Fakes.ScriptedStream<Etcd.Grpc.Client.RawMessage, Etcd.Grpc.Client.RawMessage>;
@@ -50,6 +52,22 @@ public sealed class LeaseForwarderTests
         await NextRenewalAsync(300);
         Answer(alone, 200);
         await NextRenewalAsync(201);
+    }
+
+    [Fact]
+    public async Task Renewal_ThatHasItsResponse_ClosesItsHalfAndIsNotCancelled()
+    {
+        PlayedCall<LeaseKeepAliveResponse> call = Open();
+        call.Send(new LeaseKeepAliveRequest { ID = 7 });
+        MemberStream renewal = await NextRenewalAsync(7);
+        Assert.False(renewal.HalfClosed.IsCompleted);
+
+        Answer(renewal, 7);
+
+        await call.NextAsync();
+        Assert.Equal((true, false), (renewal.HalfClosed.IsCompleted, renewal.IsDisposed));
+        renewal.End(GrpcStatus.Ok);
+        await Wait.UntilAsync(() => renewal.IsDisposed);
     }
 
     [Fact]

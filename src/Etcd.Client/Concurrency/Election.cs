@@ -9,6 +9,8 @@ namespace Etcd.Client;
 /// <summary>Elects one leader among sessions. Compatible with etcd's own election recipe and Election service.</summary>
 public sealed class Election(EtcdClient client, string name)
 {
+    private static readonly TimeSpan s_pauseAfterGap = TimeSpan.FromMilliseconds(100);
+
     private readonly string _prefix = name + "/";
     private Session? _session;
 
@@ -103,7 +105,33 @@ public sealed class Election(EtcdClient client, string name)
     }
 
     /// <summary>The current leader, then each new leader and each new value, until cancelled.</summary>
+    /// <remarks>After a restore, or a compaction of changes that it has not seen, it begins again with the current leader.</remarks>
     public async IAsyncEnumerable<RangeResponse> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            IAsyncEnumerator<RangeResponse> leaders = FollowAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+            await using var closing = leaders.ConfigureAwait(false);
+            while (await TryMoveNextAsync(leaders).ConfigureAwait(false))
+                yield return leaders.Current;
+            await Task.Delay(s_pauseAfterGap, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<bool> TryMoveNextAsync(IAsyncEnumerator<RangeResponse> leaders)
+    {
+        try
+        {
+            return await leaders.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (EtcdClientException problem)
+            when (WatchOrigin.IsOtherHistory(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
+        {
+            return false;
+        }
+    }
+
+    private async IAsyncEnumerable<RangeResponse> FollowAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (true)
         {

@@ -70,7 +70,7 @@ internal sealed class HeldLock : IEtcdLock
         catch (EtcdClientException problem)
         {
             // Any other failure may repeat at once.
-            if (!WatchOrigin.HasGoneBack(problem))
+            if (!WatchOrigin.IsOtherHistory(problem))
                 await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
             return false;
         }

@@ -85,7 +85,7 @@ internal sealed class LeasedKeys(Session session)
             return await session.Client.Watch.WaitForDeleteAsync(key, revision + 1, end).ConfigureAwait(false);
         }
         catch (EtcdClientException problem)
-            when (WatchOrigin.HasGoneBack(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
+            when (WatchOrigin.IsOtherHistory(problem) || problem is WatchCanceledException { CompactRevision: > 0 })
         {
             // With --mark-compacted, a restore looks like a compaction.
             return revision;

@@ -56,7 +56,16 @@ public sealed class Session : IAsyncDisposable
     internal static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, double margin, CancellationToken cancellationToken)
     {
         LeaseTerm asked = LeaseTerm.Begin() with { Margin = margin };
-        LeaseGrantResponse granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken).ConfigureAwait(false);
+        LeaseGrantResponse granted;
+        try
+        {
+            granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken).ConfigureAwait(false);
+        }
+        catch (EtcdClientException problem) when (ClusterIdCheck.IsReplacement(problem))
+        {
+            // A new session depends on nothing of the old cluster. The first lease expires unused.
+            return await StartAsync(client, ttlSeconds, margin, cancellationToken).ConfigureAwait(false);
+        }
         LeaseTerm term = asked with { Length = TimeSpan.FromSeconds(granted.TTL) };
         if (term.Left < term.RenewalInterval)
         {
@@ -172,7 +181,7 @@ public sealed class Session : IAsyncDisposable
     /// <remarks>A member that restarts forgets even a token that the client has just fetched.</remarks>
     internal static bool MayPass(EtcdClientException problem, EtcdClient client) =>
         RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
-        || WatchOrigin.HasGoneBack(problem)
+        || WatchOrigin.IsOtherHistory(problem)
         || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
     /// <summary>Ends the session as if its lease had expired, which it then does.</summary>

@@ -13,6 +13,8 @@ internal sealed class ClusterIdCheck
     /// <summary>How the text of the error begins.</summary>
     public const string Mismatch = "cluster ID mismatch";
 
+    private const string Replaced = "the cluster was replaced, so read your keys again";
+
     private static readonly TimeSpan s_timeLeftOut = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
@@ -21,6 +23,13 @@ internal sealed class ClusterIdCheck
 
     /// <inheritdoc cref="IConnection.Seen"/>
     public (ulong ClusterId, long HighestRevision) Seen => (Volatile.Read(ref _id), Volatile.Read(ref _highestRevision));
+
+    /// <summary>Whether a response came from another cluster. The next attempt goes to the cluster that the client uses from then on.</summary>
+    public static bool IsMismatch(EtcdClientException problem) => problem.Description.StartsWith(Mismatch, StringComparison.Ordinal);
+
+    /// <summary>Whether this is the one call that reports a replaced cluster.</summary>
+    public static bool IsReplacement(EtcdClientException problem) =>
+        IsMismatch(problem) && problem.Description.EndsWith(Replaced, StringComparison.Ordinal);
 
     /// <exception cref="RpcException">The response is from another cluster.</exception>
     public void Check(Endpoint endpoint, IMessage? response)
@@ -46,7 +55,7 @@ internal sealed class ClusterIdCheck
                 return;
             if (_id != id)
                 endpoint.Avoid(s_timeLeftOut);
-            string cure = _id == id ? "the cluster was replaced, so read your keys again" : "list only members of one cluster as endpoints";
+            string cure = _id == id ? Replaced : "list only members of one cluster as endpoints";
             string text = $"{Mismatch}: {endpoint.Text} answered for cluster {id:x}, earlier answers came from {expected:x}; {cure}";
             throw new RpcException(new GrpcStatus(StatusCode.FailedPrecondition, text)) { Endpoint = endpoint.Text };
         }

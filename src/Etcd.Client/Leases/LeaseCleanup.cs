@@ -36,5 +36,5 @@ internal static class LeaseCleanup
 
     private static bool MayPass(EtcdClientException problem) =>
         (RetryPolicy.IsTemporary(problem.Code) && !problem.IsLasting) || problem.Is(EtcdError.TooManyRequests)
-        || TokenSource.IsAboutToken(problem.Description);
+        || TokenSource.IsAboutToken(problem.Description) || ClusterIdCheck.IsMismatch(problem);
 }

@@ -121,5 +121,5 @@ public sealed class LeaseClient : ILeaseClient
 
     // Errors such as a missing permission do not go away with another attempt.
     private static bool MayPass(EtcdClientException problem) => RetryPolicy.IsTemporary(problem.Code)
-        || problem.Code is StatusCode.ResourceExhausted or StatusCode.Aborted;
+        || problem.Code is StatusCode.ResourceExhausted or StatusCode.Aborted || ClusterIdCheck.IsMismatch(problem);
 }

@@ -16,7 +16,9 @@ internal sealed class WatchOrigin(IConnection connection, ByteString key)
     private ulong _clusterId;
     private long _highestRevision;
 
-    public static bool HasGoneBack(EtcdClientException problem) => problem.Description.StartsWith(WentBack, StringComparison.Ordinal);
+    /// <summary>Whether the error shows a restore: the revision went back, or the cluster has another ID.</summary>
+    public static bool IsOtherHistory(EtcdClientException problem) =>
+        problem.Description.StartsWith(WentBack, StringComparison.Ordinal) || ClusterIdCheck.IsMismatch(problem);
 
     /// <summary>Begins the history at the revision before the watch's first, which usually comes from the caller's read.</summary>
     /// <remarks>A revision that the client has never seen may lie in the future, and a watch may wait for it.</remarks>

@@ -182,6 +182,47 @@ public sealed class RestoredServerTests : IDisposable
         Assert.Equal(("2", "4"), ((await afterFresh).Value, (await ofTheFuture).Value));
     }
 
+    [Fact]
+    public async Task Recipes_AfterARestoreUnderANewClusterId_GoOn()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        // A client reports the new ID once, so each recipe needs a client of its own.
+        using EtcdClient holder = new(server.Endpoint), waiter = new(server.Endpoint), candidate = new(server.Endpoint),
+            observer = new(server.Endpoint), idle = new(server.Endpoint), renewer = new(server.Endpoint);
+        await using IEtcdLock held = await holder.LockAsync("job", new() { TimeToLive = TimeSpan.FromHours(1) }, Cancelled);
+        Task<IEtcdLock> waiting = waiter.LockAsync("job", new() { TimeToLive = TimeSpan.FromHours(1) }, Cancelled);
+        await WipedServerTests.WaitForWatchersAsync(server, 2);
+        Task leading = candidate.RunAsLeaderAsync("job", static (_, _) => Task.CompletedTask, null, Cancelled);
+        await using IAsyncEnumerator<RangeResponse> leaders = new Election(observer, "job").ObserveAsync(Cancelled).GetAsyncEnumerator(Cancelled);
+        await leaders.MoveNextAsync();
+        Task<bool> observing = leaders.MoveNextAsync().AsTask();
+        await WipedServerTests.WaitForWatchersAsync(server, 4);
+        await idle.Kv.GetAsync("key", Cancelled);
+        long lease = (await renewer.Lease.GrantAsync(TimeSpan.FromHours(1), Cancelled)).ID;
+
+        await RestoreUnderANewIdAsync(server);
+
+        Assert.True(await observing.WaitAsync(Wait.Limit, Cancelled));
+        Assert.Equal(lease, (await renewer.Lease.KeepAliveAsync(lease, Cancelled).FirstAsync(Cancelled)).ID);
+        await (await idle.LockAsync("other", cancellationToken: Cancelled)).DisposeAsync();
+        Assert.False(held.Lost.IsCancellationRequested);
+        await held.DisposeAsync();
+        await (await waiting.WaitAsync(Wait.Limit, Cancelled)).DisposeAsync();
+        await leading.WaitAsync(Wait.Limit, Cancelled);
+    }
+
+    private async Task RestoreUnderANewIdAsync(RealEtcd server)
+    {
+        string etcdctl = RealTool.Require("etcdctl", "etcd-client"), snapshot = _backup.Combine("snapshot");
+        RealTool.Run(etcdctl, ["--endpoints", server.Endpoint, "snapshot", "save", snapshot]).Succeeded();
+        await server.StopAsync();
+        Directory.Delete(server.DataDirectory, recursive: true);
+        RealTool.Run(etcdctl, [
+            "snapshot", "restore", snapshot, "--data-dir", server.DataDirectory, "--name", server.Name, "--initial-cluster-token", "second",
+            "--initial-cluster", $"{server.Name}={server.PeerUrl}", "--initial-advertise-peer-urls", server.PeerUrl]).Succeeded();
+        await server.StartAgainAsync();
+    }
+
     private async Task BackUpAsync(RealEtcd server)
     {
         await server.StopAsync();

@@ -83,6 +83,8 @@ public sealed record EtcdClientOptions
 
     /// <summary>How long a connection in use may be silent before the client sends a ping. Calls and watches leave a server that does not answer it.
     /// Null: no pings.</summary>
+    /// <remarks>With several endpoints, health checks find a silent member within seconds, and its calls and watches leave it as well. Null
+    /// turns that off too; new calls still go to the other members.</remarks>
     public TimeSpan? KeepAliveTime { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long to wait for the answer to a ping.</summary>

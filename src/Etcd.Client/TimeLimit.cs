@@ -28,8 +28,8 @@ internal static class TimeLimit
         catch (OperationCanceledException problem)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            string text =
-                $"context deadline exceeded: no response from {string.Join(", ", client.Endpoints)} in {Of(client).TotalSeconds} s";
+            IReadOnlyList<string> members = client.Invoker is IConnection { FailingEndpoints: [_, ..] failing } ? failing : client.Endpoints;
+            string text = $"context deadline exceeded: no response from {string.Join(", ", members)} in {Of(client).TotalSeconds} s";
             throw new EtcdClientException(new GrpcStatus(StatusCode.DeadlineExceeded, text), problem);
         }
     }

@@ -38,6 +38,8 @@ internal sealed class BalancedConnection : IConnection
 
     public IReadOnlyList<string> Endpoints => _pool.Texts;
 
+    public IReadOnlyList<string> FailingEndpoints => [.. _pool.Failing.Select(static endpoint => endpoint.Text)];
+
     public TimeSpan? RequestTimeout => _options.RequestTimeout;
 
     public bool HasCredentials => _tokens.HasCredentials;
@@ -96,8 +98,11 @@ internal sealed class BalancedConnection : IConnection
                     outage = endpoint.Channel.Outage;
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
                     UnaryCall<TResponse> call = endpoint.Channel.Start(method, request, attempt, cancellationToken);
+                    endpoint.Silence.CallBegan();
                     await call.Ended;
+                    endpoint.Silence.CallEnded();
                     TResponse response = call.Finish(cancellationToken);
+                    endpoint.Silence.ReportResponse();
                     endpoint.ReportReachable();
                     _pool.Cluster.Check(endpoint, response);
                     return response;
@@ -124,6 +129,8 @@ internal sealed class BalancedConnection : IConnection
                     attempts.ReportFailure(status);
                     bool needsToken = !isAuthenticate && _tokens.WouldHelp(status);
                     bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count);
+                    if (!mayRepeat && status.Code == StatusCode.Unavailable && endpoint is { Silence.IsSilent: true } && !RetryPolicy.IsAnswer(problem))
+                        throw new RpcException(new GrpcStatus(status.Code, "the member does not respond"), new StuckCall(endpoint.Text));
                     if (!mayRepeat || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;
                     if (endpoint is not null && status.Code == StatusCode.Unavailable)
@@ -154,9 +161,11 @@ internal sealed class BalancedConnection : IConnection
                 endpoint = await _pool.NextAsync(attempts.Token).ConfigureAwait(false);
                 TimeSpan? rest = options.Timeout is null ? null : attempts.RemainingTime();
                 CallOptions attempt = options with { Timeout = rest, Metadata = Headers(options.Metadata, _tokens.Current) };
+                endpoint.Silence.ExpectResponse();
                 IStreamCall<TRequest, TResponse> stream =
                     await endpoint.Channel.OpenStreamAsync(method, attempt, cancellationToken).ConfigureAwait(false);
                 endpoint.ReportReachable();
+                endpoint.Silence.CallBegan();
                 return new EndpointStream<TRequest, TResponse>(stream, endpoint, _pool);
             }
             catch (NoConnectionException problem)

@@ -14,6 +14,8 @@ internal sealed class Endpoint : IDisposable
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_timeAvoided = TimeSpan.FromSeconds(5);
 
+    private readonly EtcdClientOptions _options;
+    private readonly EndpointAddress _address;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private TimeSpan _pause;
@@ -21,32 +23,20 @@ internal sealed class Endpoint : IDisposable
     private long _avoidedUntil;
     private volatile Task<NoConnectionException?>? _probe;
 
-    public Endpoint(string text, EtcdClientOptions options, TimeProvider time)
+    public Endpoint(string text, EtcdClientOptions options, EndpointPool pool, TimeProvider time)
     {
-        Text = text;
-        _time = time;
-        EndpointAddress address = EndpointAddress.Parse(text);
-        Channel = new GrpcChannel(address.Target, new GrpcChannelOptions
-        {
-            Tls = TlsFor(address, options.Tls),
-            RefreshTls = options.TlsFiles is { } files && ReferenceEquals(files.Settings, options.Tls) ? files.Refresh : null,
-            Proxy = options.Proxy,
-            ConnectTimeout = options.DialTimeout,
-            WaitsForServer = options.Endpoints.Count > 1,
-            KeepAliveTime = options.KeepAliveTime,
-            KeepAliveTimeout = options.KeepAliveTimeout,
-            PingsWhenIdle = options.PingsWhenIdle,
-            MaxSendBytes = options.MaxSendBytes,
-            MaxReceiveBytes = options.MaxReceiveBytes,
-            Interceptors = options.Interceptors,
-            Configure = options.ConfigureChannel,
-        });
+        (Text, _options, _time) = (text, options, time);
+        _address = EndpointAddress.Parse(text);
+        Channel = NewChannel();
+        Silence = new SilenceWatch(this, pool, movesCalls: options.KeepAliveTime > TimeSpan.Zero, time);
     }
 
     /// <summary>As the user wrote it.</summary>
     public string Text { get; }
 
     public GrpcChannel Channel { get; }
+
+    public SilenceWatch Silence { get; }
 
     /// <summary>Why the last attempt to connect failed; null if it succeeded.</summary>
     public NoConnectionException? Problem { get; private set; }
@@ -55,11 +45,28 @@ internal sealed class Endpoint : IDisposable
     public ulong ClusterId { get; set; }
 
     /// <summary>It gets calls only if no other member can take them.</summary>
-    public bool IsAvoided => Volatile.Read(ref _avoidedUntil) is not 0 and var until && _time.GetTimestamp() < until;
+    public bool IsAvoided => Silence.IsSilent || (Volatile.Read(ref _avoidedUntil) is not 0 and var until && _time.GetTimestamp() < until);
 
     public bool IsBeingProbed => _probe is { IsCompleted: false };
 
     public bool HasPassedProbe => _probe is { IsCompletedSuccessfully: true, Result: null };
+
+    /// <summary>Another channel to the member, with connections of its own.</summary>
+    public GrpcChannel NewChannel() => new(_address.Target, new GrpcChannelOptions
+    {
+        Tls = TlsFor(_address, _options.Tls),
+        RefreshTls = _options.TlsFiles is { } files && ReferenceEquals(files.Settings, _options.Tls) ? files.Refresh : null,
+        Proxy = _options.Proxy,
+        ConnectTimeout = _options.DialTimeout,
+        WaitsForServer = _options.Endpoints.Count > 1,
+        KeepAliveTime = _options.KeepAliveTime,
+        KeepAliveTimeout = _options.KeepAliveTimeout,
+        PingsWhenIdle = _options.PingsWhenIdle,
+        MaxSendBytes = _options.MaxSendBytes,
+        MaxReceiveBytes = _options.MaxReceiveBytes,
+        Interceptors = _options.Interceptors,
+        Configure = _options.ConfigureChannel,
+    });
 
     /// <summary>Connects and waits for any response. That happens once, and again after the member could not be reached.</summary>
     /// <returns>Null if it has responded.</returns>

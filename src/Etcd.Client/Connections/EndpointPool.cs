@@ -12,7 +12,7 @@ internal sealed class EndpointPool : IDisposable
     private readonly List<Endpoint> _known;
     private Endpoint[] _endpoints;
     private uint _turn;
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
 
     public EndpointPool(EtcdClientOptions options, TimeProvider time)
     {
@@ -20,7 +20,7 @@ internal sealed class EndpointPool : IDisposable
             throw new FormatException("etcdclient: no available endpoints");
         _options = options;
         _time = time;
-        _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, time))];
+        _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, this, time))];
         _known = [.. _endpoints];
     }
 
@@ -29,6 +29,13 @@ internal sealed class EndpointPool : IDisposable
     public int Count => _endpoints.Length;
 
     public IReadOnlyList<string> Texts => Array.ConvertAll(_endpoints, endpoint => endpoint.Text);
+
+    public bool IsDisposed => _isDisposed;
+
+    /// <summary>The members that are silent or cannot be reached.</summary>
+    public IEnumerable<Endpoint> Failing => _endpoints.Where(static endpoint => endpoint.Silence.IsSilent || endpoint.Problem is not null);
+
+    public IEnumerable<Endpoint> Others(Endpoint endpoint) => _endpoints.Where(other => other != endpoint);
 
     /// <summary>Waits until some member may be tried and returns it.</summary>
     /// <exception cref="NoConnectionException">With a head start: the member whose turn it was cannot be reached.</exception>
@@ -72,10 +79,13 @@ internal sealed class EndpointPool : IDisposable
             {
                 Endpoint candidate = endpoints[(turn + tried) % endpoints.Length];
                 TimeSpan pause = candidate.RemainingPause();
+                // It gets no calls, so only a health check shows that it is back.
+                if (candidate.Silence.IsSilent)
+                    candidate.Silence.ExpectResponse();
                 if (pause > TimeSpan.Zero)
                     shortest = pause < shortest ? pause : shortest;
                 else if (candidate.IsAvoided)
-                    avoided ??= candidate;
+                    avoided = avoided is { Silence.IsSilent: false } ? avoided : candidate;
                 else
                     return candidate;
             }
@@ -118,7 +128,7 @@ internal sealed class EndpointPool : IDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(EtcdClient));
             foreach (string text in texts.Except([.. _known.Select(static endpoint => endpoint.Text)], StringComparer.Ordinal))
-                _known.Add(new Endpoint(text, options, _time));
+                _known.Add(new Endpoint(text, options, this, _time));
             Volatile.Write(ref _endpoints, [.. texts.Distinct().Select(text => _known.First(endpoint => endpoint.Text == text))]);
         }
     }

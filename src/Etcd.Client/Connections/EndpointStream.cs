@@ -12,6 +12,8 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     where TRequest : IMessage
     where TResponse : class, IMessage<TResponse>
 {
+    private int _isDisposed;
+
     /// <summary>Calls to this stream's member have failed a moment ago, and those to some other member have not.</summary>
     public bool HasBetterMember => endpoint.IsAvoided && !pool.AreAllAvoided;
 
@@ -19,6 +21,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     {
         try
         {
+            endpoint.Silence.ExpectResponse();
             await stream.WriteAsync(message, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException problem)
@@ -39,6 +42,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
         try
         {
             TResponse? response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
+            endpoint.Silence.ReportResponse();
             pool.Cluster.Check(endpoint, response);
             return response;
         }
@@ -54,7 +58,12 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
         }
     }
 
-    public ValueTask DisposeAsync() => stream.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
+            endpoint.Silence.CallEnded();
+        return stream.DisposeAsync();
+    }
 
     /// <summary>The inner exception tells callers that another attempt is of no use, so it is there only if no other member can be reached.</summary>
     private RpcException Unreachable(NoConnectionException problem)

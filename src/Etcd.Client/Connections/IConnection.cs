@@ -8,6 +8,9 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <summary>The members as the user wrote them; empty for a server in the same process.</summary>
     IReadOnlyList<string> Endpoints { get; }
 
+    /// <summary>The members that are silent or cannot be reached.</summary>
+    IReadOnlyList<string> FailingEndpoints => [];
+
     /// <summary>Time limit of a call without one of its own; null: none.</summary>
     TimeSpan? RequestTimeout { get; }
 

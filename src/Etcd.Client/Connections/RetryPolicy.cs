@@ -35,7 +35,7 @@ internal static class RetryPolicy
         code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Unknown;
 
     /// <summary>Whether the server sent this status. The client's own has a cause or no text.</summary>
-    private static bool IsAnswer(RpcException problem) =>
+    public static bool IsAnswer(RpcException problem) =>
         problem.InnerException is global::Grpc.Core.RpcException { Status: { DebugException: null, Detail.Length: > 0 } };
 
     /// <summary>No pause until half of the members have been tried, then a short one, so that a cluster without a leader does not get a flood of

@@ -22,6 +22,7 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     private readonly Net.GrpcChannel _channel;
     private readonly Core.CallInvoker _invoker;
     private readonly GrpcChannelOptions _options;
+    private readonly List<Socket> _sockets = [];
     private long _connections;
     private volatile bool _hasConnected;
     private volatile Socket? _newestSocket;
@@ -110,6 +111,34 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
         }
     }
 
+    /// <summary>Whether the server responds to a call in time, be it with an error. Interceptors do not see the call.</summary>
+    public async Task<bool> RespondsAsync<TRequest, TResponse>(GrpcMethod<TRequest, TResponse> method, TRequest request, TimeSpan limit)
+        where TRequest : IMessage
+        where TResponse : class, IMessage<TResponse>
+    {
+        using var late = new CancellationTokenSource(limit);
+        try
+        {
+            using Core.AsyncUnaryCall<TResponse> call =
+                _channel.CreateCallInvoker().AsyncUnaryCall(method.Unary, host: null, new(cancellationToken: late.Token), request);
+            await call.ResponseAsync.ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception problem) when (problem is Core.RpcException or OperationCanceledException or ObjectDisposedException)
+        {
+            return problem is Core.RpcException { Status.DebugException: null } && !late.IsCancellationRequested;
+        }
+    }
+
+    /// <summary>Fails all running calls with <c>Unavailable</c>. The next call connects again.</summary>
+    public void CloseConnections()
+    {
+        Socket[] open;
+        lock (_sockets)
+            open = [.. _sockets];
+        Array.ForEach(open, static socket => socket.Dispose());
+    }
+
     /// <summary>The exception to throw instead, with the limits of this channel in the words of Go's client.</summary>
     /// <param name="request">The message that was to be sent, if it was about one.</param>
     internal Exception Translate(Core.RpcException problem, IMessage? request, DateTime? deadline, CancellationToken cancelledByCaller)
@@ -174,6 +203,11 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     {
         Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken).ConfigureAwait(false);
         _newestSocket = socket;
+        lock (_sockets)
+        {
+            _sockets.RemoveAll(static earlier => !earlier.Connected);
+            _sockets.Add(socket);
+        }
         if (_options.Tls is not { } tls)
             return new PlainStream(socket, Target, _options.Proxy, _options.WaitsForServer);
         _options.RefreshTls?.Invoke(tls);

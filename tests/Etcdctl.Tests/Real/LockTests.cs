@@ -1,4 +1,5 @@
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 
 namespace Etcdctl.Tests.Real;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Etcdctl.Tests.Real;
+namespace Etcd.TestKit.Fakes;
 
 /// <summary>Two endpoints that lead to one server. To a client they are two members, of which one can freeze.</summary>
-internal sealed class FreezingRelays : IDisposable
+public sealed class FreezingRelays : IDisposable
 {
     private readonly TcpListener[] _listeners = [new(IPAddress.Loopback, 0), new(IPAddress.Loopback, 0)];
     private volatile byte[]? _trigger;
@@ -26,6 +26,8 @@ internal sealed class FreezingRelays : IDisposable
     /// <summary>The next endpoint that receives these bytes passes nothing on from then on.</summary>
     public void FreezeAt(ReadOnlySpan<byte> bytes) => _trigger = bytes.ToArray();
 
+    public void Freeze(int index) => Volatile.Write(ref _frozen, _listeners[index]);
+
     public void Dispose()
     {
         foreach (TcpListener listener in _listeners)
@@ -42,14 +44,19 @@ internal sealed class FreezingRelays : IDisposable
     {
         using TcpClient client = accepted, server = new();
         await server.ConnectAsync(IPAddress.Loopback, serverPort);
-        _ = server.GetStream().CopyToAsync(client.GetStream());
+        _ = CopyAsync(listener, server.GetStream(), client.GetStream(), mayTrigger: false);
+        await CopyAsync(listener, client.GetStream(), server.GetStream(), mayTrigger: true);
+    }
+
+    private async Task CopyAsync(TcpListener listener, Stream from, Stream to, bool mayTrigger)
+    {
         byte[] buffer = new byte[4096];
-        while (await client.GetStream().ReadAsync(buffer) is > 0 and var count)
+        while (await from.ReadAsync(buffer) is > 0 and var count)
         {
-            if (_trigger is { } trigger && buffer.AsSpan(0, count).IndexOf(trigger) >= 0)
+            if (mayTrigger && _trigger is { } trigger && buffer.AsSpan(0, count).IndexOf(trigger) >= 0)
                 Interlocked.CompareExchange(ref _frozen, listener, null);
             if (Volatile.Read(ref _frozen) != listener)
-                await server.GetStream().WriteAsync(buffer.AsMemory(0, count));
+                await to.WriteAsync(buffer.AsMemory(0, count));
         }
     }
 }

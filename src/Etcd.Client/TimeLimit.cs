@@ -28,7 +28,8 @@ internal static class TimeLimit
         catch (OperationCanceledException problem)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            IReadOnlyList<string> members = client.Invoker is IConnection { FailingEndpoints: [_, ..] failing } ? failing : client.Endpoints;
+            IReadOnlyList<string> members =
+                client.Invoker is IConnection { FailingEndpoints: [_, ..] failing } ? failing : client.Endpoints;
             string text = $"context deadline exceeded: no response from {string.Join(", ", members)} in {Of(client).TotalSeconds} s";
             throw new EtcdClientException(new GrpcStatus(StatusCode.DeadlineExceeded, text), problem);
         }

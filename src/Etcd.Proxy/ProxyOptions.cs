@@ -15,6 +15,6 @@ public sealed record ProxyOptions
     /// <summary>The largest request that the members accept.</summary>
     public int MaxRequestBytes { get; set; }
 
-    /// <summary>A body is kept in memory for the next member. As JSON or as a form, it is up to three times as long as its request.</summary>
+    /// <summary>A body is kept in memory for the next member. Its encoding can triple the length of a request.</summary>
     internal int MaxBodyBytes => (int)Math.Clamp(3L * MaxRequestBytes, 16 << 20, Array.MaxLength);
 }

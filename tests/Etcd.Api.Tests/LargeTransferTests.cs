@@ -148,8 +148,8 @@ public sealed class LargeTransferTests
     public async Task Put_BeyondKestrelsLimit_FollowsMaxRequestBytes()
     {
         const int Limit = 24 << 20;
-        await using ApiServer server =
-            await ApiServer.StartAsync(new ApiOptions { MaxRequestBytes = Limit }, static member => member with { MaxRequestBytes = Limit });
+        await using ApiServer server = await ApiServer.StartAsync(
+            new ApiOptions { MaxRequestBytes = Limit }, static member => member with { MaxRequestBytes = Limit });
         // Nearly the limit, with as many escapes as .NET's encoder makes of random bytes.
         string value = string.Concat(Enumerable.Repeat(new string('A', 63) + "\\u002B", (Limit - 1000) / 48));
 

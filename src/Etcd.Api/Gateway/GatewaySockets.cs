@@ -13,8 +13,8 @@ using Microsoft.Extensions.Options;
 
 namespace Etcd.Api.Gateway;
 
-/// <summary>The gateway's calls over WebSockets (RFC 6455), for browsers, which cannot post a stream: each message in is one of the request, and each
-/// frame out is one of the response.</summary>
+/// <summary>The gateway's calls over WebSockets (RFC 6455), for browsers, which cannot post a stream: each message in is one of
+/// the request, and each frame out is one of the response.</summary>
 internal sealed class GatewaySockets
 {
     /// <summary>Its pipes, streams and tasks.</summary>

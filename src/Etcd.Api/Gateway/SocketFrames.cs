@@ -7,8 +7,8 @@ namespace Etcd.Api.Gateway;
 
 /// <summary>Sends each response over a WebSocket as exactly one text frame, as Go's etcd does. Clients such as Vitastor parse each frame
 /// alone.</summary>
-/// <remarks>.NET's WebSocket would need a whole frame in a buffer that does not count for the connection. Here a frame leaves in parts. In the
-/// pipe, each message follows its length, which has eight bytes.</remarks>
+/// <remarks>.NET's WebSocket would need a whole frame in a buffer that does not count for the connection. Here a frame leaves in
+/// parts. In the pipe, each message follows its length, which has eight bytes.</remarks>
 internal sealed class SocketFrames(HttpContext socket, SocketTransport transport, PipeOptions options)
 {
     // RFC 6455 §5.2: the final frame of a text message, and the marks of a length in two or eight more bytes.
@@ -55,7 +55,8 @@ internal sealed class SocketFrames(HttpContext socket, SocketTransport transport
     /// <returns>The length of the head.</returns>
     private static int WriteHead(Span<byte> head, long bytes)
     {
-        (byte mark, int lengthBytes) = bytes < ShortLength ? ((byte)bytes, 0) : bytes <= ushort.MaxValue ? (ShortLength, 2) : (LongLength, 8);
+        (byte mark, int lengthBytes) =
+            bytes < ShortLength ? ((byte)bytes, 0) : bytes <= ushort.MaxValue ? (ShortLength, 2) : (LongLength, 8);
         (head[0], head[1]) = (WholeText, mark);
         BinaryPrimitives.WriteInt64BigEndian(head[2..], bytes << (8 * (sizeof(long) - lengthBytes)));
         return 2 + lengthBytes;
@@ -79,7 +80,8 @@ internal sealed class SocketFrames(HttpContext socket, SocketTransport transport
         int bytes = (int)Math.Min(bytesLeft, headBytes > 0 ? Math.Min(waiting.Length, FirstPartBytes - headBytes) : waiting.First.Length);
         if (headBytes > 0)
             waiting.Slice(0, bytes).CopyTo(_firstPart.AsSpan(headBytes));
-        await transport.Connection.WriteAsync(headBytes > 0 ? _firstPart.AsMemory(0, headBytes + bytes) : waiting.First[..bytes], cancellationToken);
+        ReadOnlyMemory<byte> part = headBytes > 0 ? _firstPart.AsMemory(0, headBytes + bytes) : waiting.First[..bytes];
+        await transport.Connection.WriteAsync(part, cancellationToken);
         _pipe.Reader.AdvanceTo(waiting.GetPosition(bytes));
         return bytes;
     }

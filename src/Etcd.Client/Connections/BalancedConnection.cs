@@ -129,7 +129,8 @@ internal sealed class BalancedConnection : IConnection
                     attempts.ReportFailure(status);
                     bool needsToken = !isAuthenticate && _tokens.WouldHelp(status);
                     bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count);
-                    if (!mayRepeat && status.Code == StatusCode.Unavailable && endpoint is { Silence.IsSilent: true } && !RetryPolicy.IsAnswer(problem))
+                    bool isCutOff = status.Code == StatusCode.Unavailable && !RetryPolicy.IsAnswer(problem);
+                    if (!mayRepeat && isCutOff && endpoint is { Silence.IsSilent: true })
                         throw new RpcException(new GrpcStatus(status.Code, "the member does not respond"), new StuckCall(endpoint.Text));
                     if (!mayRepeat || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;

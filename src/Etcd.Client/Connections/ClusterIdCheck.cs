@@ -24,7 +24,7 @@ internal sealed class ClusterIdCheck
     /// <inheritdoc cref="IConnection.Seen"/>
     public (ulong ClusterId, long HighestRevision) Seen => (Volatile.Read(ref _id), Volatile.Read(ref _highestRevision));
 
-    /// <summary>Whether a response came from another cluster. The next attempt goes to the cluster that the client uses from then on.</summary>
+    /// <summary>Whether a response came from another cluster. Another attempt can succeed.</summary>
     public static bool IsMismatch(EtcdClientException problem) => problem.Description.StartsWith(Mismatch, StringComparison.Ordinal);
 
     /// <summary>Whether this is the one call that reports a replaced cluster.</summary>

@@ -9,7 +9,8 @@ public static class StreamEnding
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     /// <summary>Sends one request, and returns the first response. The stream is then closed in the background, and disposed.</summary>
-    /// <remarks>Compat: the client's half stays open until the response, because Go's gRPC proxy drops a renewal when that half ends.</remarks>
+    /// <remarks>Compat: the client's half stays open until the response, because Go's gRPC proxy drops a renewal when
+    /// that half ends.</remarks>
     /// <returns>Null if the stream ended with OK and no response.</returns>
     /// <exception cref="RpcException">It ended with another status.</exception>
     public static async Task<TResponse?> ExchangeOnceAsync<TRequest, TResponse>(
@@ -50,7 +51,8 @@ public static class StreamEnding
             await stream.CompleteWritesAsync().ConfigureAwait(false);
             await stream.ReadAsync(limit.Token).ConfigureAwait(false);
         }
-        catch (Exception problem) when (problem is RpcException or NoConnectionException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception problem)
+            when (problem is RpcException or NoConnectionException or OperationCanceledException or ObjectDisposedException)
         {
             // The caller has its response.
         }

@@ -65,7 +65,8 @@ public sealed class FrozenMemberTests
     {
         using var writer = new EtcdClient(server.Endpoint);
         long revision = (await writer.Kv.PutAsync("watched", "1", Cancelled)).Header.Revision;
-        await using IAsyncEnumerator<KeyChange> changes = client.WatchFromAsync("watched", revision, Cancelled).GetAsyncEnumerator(Cancelled);
+        await using IAsyncEnumerator<KeyChange> changes =
+            client.WatchFromAsync("watched", revision, Cancelled).GetAsyncEnumerator(Cancelled);
         await changes.MoveNextAsync();
 
         relays.Freeze(0);
@@ -77,7 +78,8 @@ public sealed class FrozenMemberTests
 
     private static async Task V2WatchAsync(EtcdClient v3, FreezingRelays relays)
     {
-        using var client = new V2Client(new V2ClientOptions { Endpoints = [.. v3.Endpoints.Select(static each => new Uri($"http://{each}"))] });
+        Uri[] endpoints = [.. v3.Endpoints.Select(static each => new Uri($"http://{each}"))];
+        using var client = new V2Client(new V2ClientOptions { Endpoints = endpoints });
         V2Response first = await client.Keys.SetAsync("w", "1", new V2SetOptions(), Cancelled);
         await client.Keys.SetAsync("w", "2", new V2SetOptions(), Cancelled);
 

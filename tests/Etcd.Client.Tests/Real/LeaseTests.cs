@@ -39,7 +39,8 @@ public class LeaseTests(RealEtcdFixture fixture)
         string? ended = null;
         await Wait.UntilAsync(async () => (ended = (await http.GetStringAsync($"http://{server.Endpoint}/metrics", Cancelled)).Split('\n')
             .FirstOrDefault(static line => line.StartsWith("grpc_server_handled_total", StringComparison.Ordinal)
-                && line.Contains("LeaseKeepAlive", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal))) is not null);
+                && line.Contains("LeaseKeepAlive", StringComparison.Ordinal)
+                && line.EndsWith(" 1", StringComparison.Ordinal))) is not null);
         Assert.Contains("grpc_code=\"OK\"", ended, StringComparison.Ordinal);
     }
 

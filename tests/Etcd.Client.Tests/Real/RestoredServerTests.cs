@@ -193,7 +193,8 @@ public sealed class RestoredServerTests : IDisposable
         Task<IEtcdLock> waiting = waiter.LockAsync("job", new() { TimeToLive = TimeSpan.FromHours(1) }, Cancelled);
         await WipedServerTests.WaitForWatchersAsync(server, 2);
         Task leading = candidate.RunAsLeaderAsync("job", static (_, _) => Task.CompletedTask, null, Cancelled);
-        await using IAsyncEnumerator<RangeResponse> leaders = new Election(observer, "job").ObserveAsync(Cancelled).GetAsyncEnumerator(Cancelled);
+        await using IAsyncEnumerator<RangeResponse> leaders =
+            new Election(observer, "job").ObserveAsync(Cancelled).GetAsyncEnumerator(Cancelled);
         await leaders.MoveNextAsync();
         Task<bool> observing = leaders.MoveNextAsync().AsTask();
         await WipedServerTests.WaitForWatchersAsync(server, 4);

@@ -1,3 +1,3 @@
 // How ./dev test runs this project (docs/internals/tests.md#traits).
 [assembly: Trait("Minutes", "1")]
-[assembly: Trait("Needs", "etcd:etcd-server")]
+[assembly: Trait("Needs", "etcd:etcd-server etcdctl:etcd-client")]

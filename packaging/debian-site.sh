@@ -4,7 +4,7 @@
 net=192.0.2
 host=$net.100
 declare -A numbers=([a]=1 [b]=2 [c]=3 [spare]=4) containers init_pids
-devices=() # More flags for systemd-nspawn, in which NAME stands for the machine.
+mounts=() # More flags for systemd-nspawn, in which FOLDER stands for the machine's folder.
 
 make_bridge() {
   ip link set lo up
@@ -29,7 +29,7 @@ power_on() {
   (
     for group in $(groups_of "$name") ${2:-}; do mkdir -p "$group"; echo $BASHPID >"$group/cgroup.procs"; done
     exec systemd-nspawn --quiet --directory="$name" --boot --private-network --register=no --keep-unit --machine="trial-$$-$name" \
-      "${devices[@]//NAME/$name}"
+      "${mounts[@]/FOLDER/$PWD/$name}"
   ) >>"$name.log" 2>&1 </dev/null &
   containers[$name]=$!
   until has_started "$name" >/dev/null 2>&1; do

@@ -65,6 +65,9 @@ try_on_machines() {
   step rpm packaging/try-rpm.sh "$steps/packages"
   step worst-night packaging/try-worst-night.sh "$steps/packages"
   step large-database packaging/try-large-database.sh "$steps/packages"
+  step reboots-tpm packaging/try-reboots.sh "$steps/packages" tpm
+  step reboots-vault packaging/try-reboots.sh "$steps/packages" vault
+  step reboots-rebind packaging/try-reboots.sh "$steps/packages" rebind
   step ansible env INTERRUPT=1 packaging/try-ansible.sh "$steps/packages"
   try_on_kubernetes
 }

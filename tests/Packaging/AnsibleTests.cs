@@ -3,6 +3,7 @@ using Etcd.TestKit;
 namespace Packaging;
 
 [Trait("Kind", "Trial")]
+[Collection(nameof(AnsibleTests))]
 public sealed class AnsibleTests
 {
     [Fact(Explicit = true)]

@@ -7,3 +7,4 @@
 [assembly: Trait("LongNeeds", "ansible-playbook:ansible-core debootstrap systemd-nspawn:systemd-container containerd runc")]
 [assembly: Trait("LongNeeds", "/usr/lib/cni/bridge:containernetworking-plugins dnsmasq:dnsmasq-base iptables ip:iproute2")]
 [assembly: Trait("LongNeeds", "etcd:etcd-server etcdctl:etcd-client gcc libc6-dev @kubernetes-client @kubernetes-server @minio-server")]
+[assembly: Trait("LongNeeds", "swtpm tpm2:tpm2-tools @vault")]

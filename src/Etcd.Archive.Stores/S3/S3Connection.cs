@@ -82,7 +82,7 @@ internal sealed class S3Connection : IDisposable
                 Environment.SetEnvironmentVariable("AWS_REGION", fallback);
             Region = Variable("AWS_REGION")
                 ?? FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: false)?.SystemName ?? DefaultRegion;
-            return new AmazonS3Client(_credentials, Configure(RegionEndpoint.GetBySystemName(Region), profile));
+            return new CompatibleS3Client(_credentials, Configure(RegionEndpoint.GetBySystemName(Region), profile));
         }
         catch (Exception error) when (error is not ArchiveException)
         {

@@ -20,16 +20,18 @@ restore() {
   local assets; assets=$(jq -r .Properties.ProjectAssetsFile "$work/result")
   if [ "$(jq -r .Properties.RestoreProjectsAuditedCount "$work/result")" = 0 ] || grep -q '"NU190[05]"' "$assets"; then unaudited=1; fi
   jq -r '.logs[]? | select(.code | test("NU190[1-4]")) | .message' "$assets" >>"$work/advisories"
-  jq -r '(.targets[] | to_entries[] | select(.value.type == "package" and (.value.runtime // {} | keys | any(endswith(".dll")))) | .key),
-    (.project.frameworks[].downloadDependencies[]? | select(.name | endswith(".Ref") | not) | "\(.name)/\(.version | scan("^\\[([^,]*)")[0])")
-    | sub("/"; " ")' "$assets"
+  jq -r '(.targets[] | to_entries[] | select(.value.type == "package" and (.value.runtime // {} | keys | any(endswith(".dll"))))
+      | .key | sub("/"; " ")),
+    (.project.frameworks[].downloadDependencies[]? | select(.name | endswith(".Ref") | not)
+      | "\(.name) \(.version | ltrimstr("[") | split(",")[0])")' "$assets"
 }
 
 # newer_patches NAME VERSION: the newest first. It fails if a source does not respond, or if none lists the package.
 newer_patches() {
   dotnet package search "$1" --exact-match --format json </dev/null | jq -er --arg own "$2" 'def parts: split(".") | map(tonumber? // 0);
     select([.problems[]?, .searchResult[].problems[]?] == []) | [.searchResult[].packages[].version] | select(length > 0)
-    | map(select((contains("-") | not) and parts[:2] == ($own | parts[:2]) and parts > ($own | parts))) | sort_by(parts) | reverse | join(" ")'
+    | map(select((contains("-") | not) and parts[:2] == ($own | parts[:2]) and parts > ($own | parts)))
+    | sort_by(parts) | reverse | join(" ")'
 }
 
 # A mirror can list a version that it does not deliver.
@@ -53,5 +55,5 @@ done < <(sort -u "$work/packages")
 
 if [ ${#unlisted[@]} -gt 0 ]; then say "could not check for newer patches, because NuGet's sources gave no versions of ${unlisted[*]}"; fi
 if [ -n "$unaudited" ]; then say "could not check for vulnerabilities, because NuGet's sources gave no audit data"; fi
-if [ $status != 0 ]; then say "raise those versions in Directory.Packages.props; a dependency of another package needs a line of its own"; fi
+if [ $status != 0 ]; then say "raise those versions in Directory.Packages.props, or add them there under \"Only in the programs\""; fi
 exit $status

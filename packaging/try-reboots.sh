@@ -44,6 +44,8 @@ await() {
 boot() {
   cp -a "$base-tpm" "$1"; cp "$2" "$1/debs/etcd.deb"; cp faketimerc "$1/etc/"
   echo "DefaultEnvironment=${clock[*]}" >>"$1/etc/systemd/system.conf"
+  # The archive's schedule ignores jumps of the clock, so a daily proof would be overdue after each. The trial verifies it at the end.
+  install -D -m 644 /dev/stdin "$1/etc/etcd/etcd.conf" <<<ETCD_ARCHIVE_PROOF_INTERVAL=9000h
   rm -rf "$1.tpm"; start_tpm "$1" "$lists"; power_on "$1"
   must on "$1" dpkg -i /debs/etcd.deb
   on "$1" chown etcd /srv/archive
@@ -101,7 +103,7 @@ reboot_all() {
   cat a/root/acknowledged >>expected; rm a/root/acknowledged
   for name in "${members[@]}"; do
     await as_root "$name" endpoint health --cluster
-    must on "$name" sh -c ". /etc/etcd/etcdctl.env && ETCDCTL_ENDPOINTS=https://$net.${numbers[$name]}:2379 etcdctl get --prefix writer/ --keys-only"
+    must on "$name" sh -c ". /etc/etcd/etcdctl.env; ETCDCTL_ENDPOINTS=$net.${numbers[$name]}:2379 etcdctl get --prefix writer/ --keys-only"
     if grep -vxFf said expected >&2; then fail "$name lacks these acknowledged writes"; fi
   done
   say "all members serve after the reboot"
@@ -150,7 +152,8 @@ replace_a_member() {
 try_cluster() {
   local name event first_key=()
   openssl genpkey -quiet -algorithm RSA -pkeyopt rsa_keygen_bits:4096 | openssl pkey -pubout -out recovery-public.pem
-  must openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -subj /CN=vault -addext "subjectAltName=IP:$host" -keyout vault-key.pem -out vault-ca.pem
+  must openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -subj /CN=vault -addext "subjectAltName=IP:$host" \
+    -keyout vault-key.pem -out vault-ca.pem
   for name in "${members[@]}"; do boot "$name" "$deb"; done
   if [ "$trial" = vault ]; then start_vault; make_token; key_flags=() first_key=(--encryption-key vault:transit/etcd); fi
   set_up a init --seal-keys "${first_key[@]}" --encryption-recovery-key file:/etc/etcd/recovery-public.pem --archive-url $archive

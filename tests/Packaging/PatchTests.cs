@@ -21,7 +21,10 @@ public sealed class PatchTests : IDisposable
         File.WriteAllText(_folder.Combine("program.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
-              <ItemGroup><PackageReference Include="Library" Version="1.2.3" /><PackageDownload Include="Runtime.Pack" Version="[10.0.9]" /></ItemGroup>
+              <ItemGroup>
+                <PackageReference Include="Library" Version="1.2.3" />
+                <PackageDownload Include="Runtime.Pack" Version="[10.0.9]" />
+              </ItemGroup>
             </Project>
             """);
     }
@@ -64,7 +67,8 @@ public sealed class PatchTests : IDisposable
     public void Sources_ThatFail_AreSaidToBeUnchecked()
     {
         using var broken = new ScriptedHttpServer(_ => ScriptedHttpServer.Response(404));
-        RealTool.Run("/usr/bin/env", ["dotnet", "restore", "--source", "feed", "--packages", "packages"], directory: _folder.Path).Succeeded();
+        RealTool.Run("/usr/bin/env", ["dotnet", "restore", "--source", "feed", "--packages", "packages"], directory: _folder.Path)
+            .Succeeded();
 
         ToolResult result = Check($"{broken.Endpoint}/index.json", audit: null);
 
@@ -80,7 +84,8 @@ public sealed class PatchTests : IDisposable
 
     private string AuditFile(Request request) => request.Path switch
     {
-        "/index.json" => $$"""{"version": "3.0.0", "resources": [{"@id": "{{_audit.Endpoint}}/pages", "@type": "VulnerabilityInfo/6.7.0"}]}""",
+        "/index.json" =>
+            $$"""{"version": "3.0.0", "resources": [{"@id": "{{_audit.Endpoint}}/pages", "@type": "VulnerabilityInfo/6.7.0"}]}""",
         "/pages" => $$"""[{"@name": "base", "@id": "{{_audit.Endpoint}}/base", "@updated": "2026-01-01T00:00:00Z"}]""",
         _ => $$"""{"library": [{"severity": 0, "url": "https://advisories.invalid/1", "versions": "{{_vulnerable}}"}]}""",
     };

@@ -23,7 +23,8 @@ public sealed class RebootTests
         using var folder = new TempDirectory();
         Packages.Build([Path.Combine(Packages.Sources, "..", "out", "bin"), folder.Path, "deb"]);
 
-        ToolResult result = RealTool.Run(Path.Combine(Packages.Sources, "try-reboots.sh"), [folder.Path, trial], limit: TimeSpan.FromMinutes(30));
+        ToolResult result = RealTool.Run(
+            Path.Combine(Packages.Sources, "try-reboots.sh"), [folder.Path, trial], limit: TimeSpan.FromMinutes(30));
 
         Assert.Contains("none lost", result.Succeeded().Output, StringComparison.Ordinal);
     }

@@ -72,5 +72,5 @@ await_end() {
   local group
   wait "${containers[$1]}" || true
   for group in $(groups_of "$1"); do find "$group" -type d -delete || true; done
-  rm "$1.pid"; unset "init_pids[$1]"
+  rm -f "$1.pid"; unset "init_pids[$1]"
 }

@@ -44,17 +44,22 @@ await() {
 boot() {
   cp -a "$base-tpm" "$1"; cp "$2" "$1/debs/etcd.deb"; cp faketimerc "$1/etc/"
   echo "DefaultEnvironment=${clock[*]}" >>"$1/etc/systemd/system.conf"
-  # The archive's schedule ignores jumps of the clock, so a daily proof would be overdue after each. The trial verifies it at the end.
-  install -D -m 644 /dev/stdin "$1/etc/etcd/etcd.conf" <<<ETCD_ARCHIVE_PROOF_INTERVAL=9000h
   rm -rf "$1.tpm"; start_tpm "$1" "$lists"; power_on "$1"
   must on "$1" dpkg -i /debs/etcd.deb
+}
+
+# boot_for_cluster NAME
+boot_for_cluster() {
+  boot "$1" "$deb"
   on "$1" chown etcd /srv/archive
+  install -D -m 644 recovery-public.pem vault-ca.pem -t "$1/etc/etcd/"
+  # The archive's schedule ignores jumps of the clock, so a daily proof would be overdue after each. The trial verifies it at the end.
+  echo ETCD_ARCHIVE_PROOF_INTERVAL=9000h >>"$1/etc/etcd/etcd.conf"
 }
 
 # set_up NAME init|join ARGUMENT…: "A new cluster" of docs/secure/sealed-keys.md. Only this command gets the secrets.
 set_up() {
   on "$1" install -m 600 /dev/stdin /run/encryption.key <encryption.key
-  if [ -e recovery-public.pem ]; then install -D -m 644 recovery-public.pem vault-ca.pem -t "$1/etc/etcd/"; fi
   must on "$1" env "${variables[@]}" etcd "$2" --name "$1" --address "$net.${numbers[$1]}" --tpm "${key_flags[@]}" "${@:3}"
   on "$1" rm /run/encryption.key
   must on "$1" timeout 120 systemctl enable --now etcd
@@ -123,7 +128,7 @@ pass_a_year() {
   openssl x509 -in a/etc/etcd/ssl/server.pem -noout -checkend $((368 * 86400)) >/dev/null || fail "the member has not seen the year pass"
 }
 
-# "Change your key" of docs/secure/encryption.md. In Vault, the earlier version of the key and the earlier token then stop working.
+# "Change your key" of docs/secure/encryption.md. With Vault, the members also get a new token, and the old one is revoked.
 change_the_key() {
   local name secret=encryption-key file=encryption.key old_token
   must as_root a encryption status
@@ -145,7 +150,7 @@ change_the_key() {
 # "Replace a member" of docs/operate/members.md.
 replace_a_member() {
   destroy b; stop_tpm b
-  boot b "$deb"
+  boot_for_cluster b
   join b replace
 }
 
@@ -154,7 +159,7 @@ try_cluster() {
   openssl genpkey -quiet -algorithm RSA -pkeyopt rsa_keygen_bits:4096 | openssl pkey -pubout -out recovery-public.pem
   must openssl req -x509 -newkey rsa:2048 -nodes -days 3650 -subj /CN=vault -addext "subjectAltName=IP:$host" \
     -keyout vault-key.pem -out vault-ca.pem
-  for name in "${members[@]}"; do boot "$name" "$deb"; done
+  for name in "${members[@]}"; do boot_for_cluster "$name"; done
   if [ "$trial" = vault ]; then start_vault; make_token; key_flags=() first_key=(--encryption-key vault:transit/etcd); fi
   set_up a init --seal-keys "${first_key[@]}" --encryption-recovery-key file:/etc/etcd/recovery-public.pem --archive-url $archive
   for name in b c; do join $name invite; done

@@ -13,9 +13,10 @@ base=$work/$release deb=$(echo "$packages"/etcd_*_"$(dpkg --print-architecture)"
 # The archive is in a shared folder, because a bucket would reject machines whose clocks are ahead of its own.
 archive=file:///srv/archive
 members=(a b c) lists='the first lists' variables=() key_flags=(--encryption-key file:/run/encryption.key)
-# The library moves the time of day by what /etc/faketimerc says. Without the last variable, it makes every wait end at once.
+# The library moves the time of day by what /etc/faketimerc says, but not the times of files.
+# Without the last variable, it makes every wait end at once.
 clock=("LD_PRELOAD=/usr/lib/$(uname -m)-linux-gnu/faketime/libfaketimeMT.so.1" FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1
-  FAKETIME_FORCE_MONOTONIC_FIX=0)
+  NO_FAKE_STAT=1 FAKETIME_FORCE_MONOTONIC_FIX=0)
 
 say()  { printf '%s\n' "$SECONDS s: $*" >&2; }
 fail() { say "FAILED: $*. The journals are in $PWD"; exit 1; }

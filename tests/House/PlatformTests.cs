@@ -36,9 +36,9 @@ public sealed class PlatformTests
 
     /// <summary>Any other way to start a program searches the working directory.</summary>
     [Fact]
-    public void Programs_AreStartedInOneWay() => Assert.Empty(Sources(
-        @"new ProcessStartInfo\b|ProcessStartInfo \w+ = new\b|new Process\b|Process\.Start\((?!start\)|Programs\.Prepare\()")
-        .Where(IsOutside));
+    public void Programs_AreStartedInOneWay() => Assert.DoesNotContain(
+        Sources(@"new ProcessStartInfo\b|ProcessStartInfo \w+ = new\b|new Process\b|Process\.Start\((?!start\)|Programs\.Prepare\()"),
+        IsOutside);
 
     /// <summary>The analyzer CA1416 then rejects a caller that may run on another system.</summary>
     [Fact]

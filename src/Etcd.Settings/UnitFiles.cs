@@ -106,6 +106,8 @@ public sealed partial class UnitFiles
         _lines.Where(line => line.Section == section && line.Key == key).Select(static line => line.Value)
             .Reverse().TakeWhile(static value => value.Length > 0).Reverse().Select(Specify);
 
+    public bool IsOn(string key) => Values(key).LastOrDefault() is "yes" or "true" or "on" or "1";
+
     /// <summary>Replaces the specifiers that stand for the unit's name, so that a line means the same in a unit of another name.</summary>
     public string WithoutName(string value) => Specifier().Replace(value, match => OfName(match.Value) ?? match.Value);
 

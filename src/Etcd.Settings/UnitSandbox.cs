@@ -9,7 +9,7 @@ public sealed class UnitSandbox
 
     internal UnitSandbox(UnitFiles files)
     {
-        string ModeOf(string key) => files.Values(key).LastOrDefault("no") is var mode && mode is "true" or "on" or "1" ? "yes" : mode;
+        string ModeOf(string key) => files.IsOn(key) ? "yes" : files.Values(key).LastOrDefault("no");
         // A bind mount is SOURCE[:TARGET[:OPTIONS]].
         string[] PathsOf(params string[] keys) => [.. keys.SelectMany(key => files.Values(key)).SelectMany(ServiceUnit.Words)
             .Select(static one => one.TrimStart('-', '+').Split(':').Take(2).Last())];

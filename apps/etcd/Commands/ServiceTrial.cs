@@ -68,7 +68,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
         if (!Environment.IsPrivilegedProcess || !UnitFiles.HasSystemd || _service.Unit is not { } unit)
             return await RunAsUserAsync(cancellationToken);
         // A dynamic user depends on the unit's name.
-        if (!unit.Files.Values("DynamicUser").Any() && await TryAsUnitAsync(unit, cancellationToken) is { } report)
+        if (!unit.Files.IsOn("DynamicUser") && await TryAsUnitAsync(unit, cancellationToken) is { } report)
             return report;
         return (await RunAsUserAsync(cancellationToken))
             .WithWarnings([$"systemd cannot run this check as it runs {unit.Name}, so the unit's sandbox was not tried"]);

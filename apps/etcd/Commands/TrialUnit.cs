@@ -16,6 +16,7 @@ internal static partial class TrialUnit
     public static string Write(ServerLaunch service, IEnumerable<string> check, IEnumerable<string> changes, string outputFile)
     {
         UnitFiles files = service.Unit!.Files;
+        string credentials = $"/run/credentials/{NameFor(files)}:{files.CredentialFolder}";
         IEnumerable<string> lines =
         [
             "[Service]",
@@ -26,7 +27,7 @@ internal static partial class TrialUnit
                 .SelectMany(setting => ServiceUnit.FoldersOf(files, setting).Select(path => Offer(setting, path))),
             .. changes,
             // Settings may name a credential by the path that it has in the service.
-            .. files.Credentials.Any() || changes.Any(IsCredential) ? [$"BindReadOnlyPaths=-%d:{files.CredentialFolder}"] : (string[])[],
+            .. files.Credentials.Any() || changes.Any(IsCredential) ? [$"BindReadOnlyPaths=-{credentials}"] : (string[])[],
             "Type=oneshot", "SuccessExitStatus=1", "TimeoutStartSec=10min", $"StandardOutput=file:{outputFile}", "StandardError=journal",
             $"ExecStart={StartLine(service, string.Join(' ', check.Select(QuoteArgument)))}",
         ];

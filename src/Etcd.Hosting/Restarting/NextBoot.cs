@@ -116,8 +116,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         ];
         if (lost.Length == 0 || unit.Values("ExecStartPre").Any(command => lost.All(path => IsNamedBy(command, path))))
             yield break;
-        bool removesAtStop = unit.Values("RemoveIPC").LastOrDefault() is "yes" or "true" or "on" or "1"
-            && lost.Any(static path => path.StartsWith("/dev/shm/", StringComparison.Ordinal));
+        bool removesAtStop = unit.IsOn("RemoveIPC") && lost.Any(static path => path.StartsWith("/dev/shm/", StringComparison.Ordinal));
         yield return new(HealthLevel.Warning, "may not start after a reboot: it needs a file that a reboot deletes")
         {
             Cause = $"a reboot deletes {string.Join(", ", lost)}{(removesAtStop ? ", and RemoveIPC= does so at each stop" : "")}",

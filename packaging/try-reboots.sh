@@ -140,9 +140,10 @@ change_the_key() {
     make_token
   else
     openssl rand -hex 32 >encryption.key
+    for name in "${members[@]}"; do must on "$name" etcd secret add $secret - --restart <$file; done
   fi
   for name in "${members[@]}"; do must on "$name" etcd secret set $secret - --restart <$file; done
-  must as_root a encryption rotate
+  if [ "$trial" = vault ]; then must as_root a encryption rotate; fi
   must as_root a encryption status --wait
   if grep -Ff earlier-keys said >&2; then fail "these keys are still in use"; fi
   if [ "$trial" = vault ]; then must vault token revoke "$old_token"; fi

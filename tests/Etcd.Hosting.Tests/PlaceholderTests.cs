@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Etcd.App.Commands;
+using Etcd.Foundation.Platform;
 using Etcd.Settings;
 using Etcd.TestKit;
 
@@ -59,7 +60,8 @@ public sealed class PlaceholderTests : IDisposable
             "what --cors=$(POD_IP) stands for",
             Assert.Throws<SettingsException>(() => ServerLaunch.FromManifest(pod)).Message, StringComparison.Ordinal);
 
-        var start = new ProcessStartInfo(program, ["-c", script, "--cors=10.0.0.1"]) { Environment = { ["ETCD_NAME"] = "pod-0" } };
+        ProcessStartInfo start = Programs.Prepare(program, "-c", script, "--cors=10.0.0.1");
+        start.Environment["ETCD_NAME"] = "pod-0";
         start.RedirectStandardInput = start.RedirectStandardOutput = true;
         using Process member = Process.Start(start)!;
         member.StandardOutput.ReadLine();

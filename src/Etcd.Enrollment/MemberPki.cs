@@ -73,7 +73,11 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
     /// <exception cref="BootException">The folder does not exist.</exception>
     public static void CheckFolder(IFileSystem files, string folder)
     {
-        if (!files.DirectoryExists(folder))
-            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
+        if (files.DirectoryExists(folder))
+            return;
+        throw files is RealFileSystem && AccessProblem.FindForReading(folder) is { } closed
+            ? new BootException(
+                $"cannot reach --ca-dir {folder}: {closed.Reason}", $"chgrp {closed.User} {closed.Path} && chmod g+x {closed.Path}")
+            : new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
     }
 }

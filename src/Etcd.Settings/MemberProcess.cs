@@ -13,6 +13,9 @@ public static class MemberProcess
     /// <returns>Null unless exactly one server runs in that unit.</returns>
     public static RunningProcess? FindIn(string unit) => FindOnly((process, _) => process.ReadService() == unit);
 
+    /// <returns>Null unless exactly one server that this user can see listens on one of these ports.</returns>
+    public static RunningProcess? FindListener(int[] ports) => FindOnly((process, _) => process.ReadListeningPorts().Intersect(ports).Any());
+
     /// <returns>Null if it does not run, or this user cannot see it.</returns>
     public static RunningProcess? Find(ServerLaunch launch)
     {

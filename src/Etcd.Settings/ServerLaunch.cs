@@ -85,7 +85,10 @@ public sealed record ServerLaunch(
             if (ListAt(container, Unlisted).Count > 0)
                 variables[Unlisted] = Placeholder.For(Unlisted);
             if (words is [var program, .. var arguments] && MemberProcess.IsEtcd(program))
-                return new ServerLaunch(path, arguments, variables).WithoutPlaceholders();
+            {
+                return new ServerLaunch(path, arguments, variables) { WorkingDirectory = TextOf(At(container, "workingDir")) }
+                    .WithoutPlaceholders();
+            }
         }
         throw new SettingsException($"{path} is not a pod with a container whose command is etcd");
 

@@ -82,6 +82,27 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
     /// <exception cref="SettingsException">Only systemd knows the path of one.</exception>
     public static string[] FindEnvironmentFiles(UnitFiles files) => [.. Known(files, "EnvironmentFile").SelectMany(FindFiles)];
 
+    /// <summary>The programs, files and folders without which systemd does not start the unit, and which it does not create.</summary>
+    public static IEnumerable<string> FindNeededPaths(UnitFiles files)
+    {
+        IEnumerable<string> All(params string[] keys) => keys.SelectMany(key => files.Values(key)).Where(static value => value[0] != '-');
+        IEnumerable<string?> paths =
+        [
+            .. All("ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost").Where(static line => !PrefixOf(line).Contains('-'))
+                .Select(static line => Words(line[PrefixOf(line).Length..]).FirstOrDefault()),
+            .. All("StandardOutput", "StandardError").Select(static value => Path.GetDirectoryName(value.Split(':', 2)[^1])),
+            .. All("WorkingDirectory"),
+            .. ((string[])["ReadWritePaths", "ReadOnlyPaths", "BindPaths", "BindReadOnlyPaths"]).SelectMany(key => files.Values(key))
+                .SelectMany(Words).Select(static word => word.Split(':')[0]),
+            .. files.Values("AssertPathExists", "[Unit]"), .. files.Values("ConditionPathExists", "[Unit]"),
+        ];
+        return paths.OfType<string>().Where(path => path is ['/', ..] && !Placeholder.IsIn(path) && !IsCreated(files, path)).Distinct();
+    }
+
+    /// <summary>Whether a path is one of the folders that systemd creates for the unit.</summary>
+    public static bool IsCreated(UnitFiles files, string path) => FolderSettings.Keys.SelectMany(setting => FoldersOf(files, setting))
+        .Any(folder => $"{folder}/".StartsWith($"{path.TrimEnd('/')}/", StringComparison.Ordinal));
+
     /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>
     public static IEnumerable<string> Words(string line) =>
         Word().Matches(line).Select(static word => Quoted().Replace(word.Value, "${text}"));

@@ -62,9 +62,11 @@ public sealed partial class UnitFiles
     public IEnumerable<UnitCredential> Credentials => UnitCredential.Parse(Values("LoadCredential"), isEncrypted: false)
         .Concat(UnitCredential.Parse(Values("LoadCredentialEncrypted"), isEncrypted: true)).Reverse().DistinctBy(static one => one.Name);
 
-    /// <summary>Whether another unit, such as a target of the boot, pulls it in, and it is not masked.</summary>
-    public bool IsEnabled => new FileInfo(Path.Join(AdminFolder, Name)).LinkTarget != "/dev/null"
-        && Folders.Where(static folder => Directory.Exists(folder) && !folder.StartsWith("/run/systemd/system", StringComparison.Ordinal))
+    public bool IsMasked => new FileInfo(Path.Join(AdminFolder, Name)).LinkTarget == "/dev/null";
+
+    /// <summary>Whether another unit, such as a target of the boot, pulls it in.</summary>
+    public bool IsEnabled =>
+        Folders.Where(static folder => Directory.Exists(folder) && !folder.StartsWith("/run/systemd/system", StringComparison.Ordinal))
             .SelectMany(Directory.EnumerateDirectories).Where(static folder => Path.GetExtension(folder) is ".wants" or ".requires")
             .Any(folder => new FileInfo(Path.Join(folder, Name)).LinkTarget is not null);
 

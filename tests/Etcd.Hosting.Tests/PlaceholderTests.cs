@@ -46,7 +46,7 @@ public sealed class PlaceholderTests : IDisposable
         Assert.Equal(["etcd@.service", "service"], ServerLaunch.FromUnit(unit).Arguments);
     }
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("env: [{name: ETCD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]")]
     [InlineData("envFrom: [{configMapRef: {name: etcd}}]")]
     public void Manifest_WithPlaceholders_HasTheValuesOfItsRunningMember(string variables)
@@ -70,6 +70,24 @@ public sealed class PlaceholderTests : IDisposable
 
         Assert.Equal(("--cors=10.0.0.1", "pod-0"), (launch.Arguments[^1], launch.Variables["ETCD_NAME"]));
     }
+
+    [Fact]
+    public void NeededPaths_AreThoseWithoutWhichSystemdFails() => Assert.Equal(
+        ["/bin/pre", "/usr/bin/etcd", "/var/log/own", "/run/a", "/etc/b", "/srv/mounted"],
+        ServiceUnit.FindNeededPaths(UnitFiles.Open(Unit("""
+            ExecStartPre=+/bin/pre /argument
+            ExecStartPost=-/bin/optional
+            ExecStart=/usr/bin/etcd
+            StandardOutput=append:/var/log/own/etcd.log
+            StandardError=journal
+            StateDirectory=etcd/one
+            WorkingDirectory=/var/lib/etcd
+            ReadWritePaths=-/optional /run/a
+            BindReadOnlyPaths=/etc/b:/inside
+            [Unit]
+            AssertPathExists=/srv/mounted
+            ConditionPathExists=!/etc/stop
+            """))));
 
     [Fact]
     public void TrialUnit_HasTheServicesOwnLines_AndNothingThatActs()

@@ -130,6 +130,7 @@ public sealed partial class RouteTests : IDisposable
             // Those commands name files, and serve nothing.
             .Where(static file => !file.Contains("/Setup/", StringComparison.Ordinal))
             .Where(static file => !file.Contains("/Bitnami/", StringComparison.Ordinal))
+            .Where(static file => !file.Contains("/Restarting/", StringComparison.Ordinal))
             .SelectMany(static file => PathLiteral().Matches(File.ReadAllText(file)).Select(static match => match.Groups["path"].Value))];
         Assert.Contains("/v2/members", paths);
         Assert.Empty(paths.Distinct().Where(static path => !s_routes.Any(route => Declares(route.Target, path))).ToList());

@@ -28,6 +28,11 @@ public sealed class CheckRestartTests : IDisposable
     public void Warning_IsShown_AndAllowsTheRestart() => Assert.Equal(
         "etcd check warns: it is bound\n", RunWithCheck("echo '  warning  it is bound'; echo Found no other problem").Succeeded().Output);
 
+    [Fact]
+    public void Problem_OfARebootAlone_IsShown_AndAllowsTheRestart() => Assert.Contains(
+        "not enabled", RunWithCheck("echo not enabled; echo A restart without a reboot would work.; exit 1").Succeeded().Output,
+        StringComparison.Ordinal);
+
     private int ExitCodeAfter(string cause) => RunWithCheck($"cat <<'END'\ncannot check the service: {cause}\nEND\nexit 1\n").ExitCode;
 
     private ToolResult RunWithCheck(string script)

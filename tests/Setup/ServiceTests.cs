@@ -98,6 +98,9 @@ public sealed class ServiceTests
         drop_in RemoveIPC=yes; /given/etcd check >said; says 'RemoveIPC= does so at each stop'
         printf '[Unit]\n%s\n' $(grep -o 'AssertPathExists=[^ ]*' said) >/etc/systemd/system/etcd.service.d/own.conf
         /given/etcd check >said; says 'Found no problem'
+        install -d -o etcd /run/logs; echo ETCD_LOG_OUTPUTS=/run/logs/etcd.log >>$conf
+        echo '[Service]' >/run/generated; ln -s /run/generated /etc/systemd/system/etcd.service.d/linked.conf
+        /given/etcd check >said; says 'a reboot deletes /run/logs, /etc/systemd/system/etcd.service.d/linked.conf;'
         """);
 
     [Fact]
@@ -108,6 +111,8 @@ public sealed class ServiceTests
         /given/etcd check -- --data-dir a
         fails /given/etcd check -- --data-dir a --listen-metrics-urls http://127.0.0.1:1; says 'another process listens on 127.0.0.1:1'
         fails /given/etcd check -- --data-dir a --listen-metrics-urls http://192.0.2.1:3; says 'not an address of this machine'
+        fails /given/etcd check -- --data-dir a --listen-metrics-urls http://localhost:2380; says 'name the same address'
+        rm -r a/member; fails /given/etcd check -- --data-dir a; says 'do not stop it'
         """);
 
     [Fact]

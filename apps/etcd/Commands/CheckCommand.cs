@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 using CommandLine = Etcd.Hosting.Configuration.CommandLine;
@@ -18,7 +19,7 @@ internal static class CheckCommand
         Use = "check [--config-file FILE | --unit NAME | -- [SERVER FLAGS]]",
         Short = """
             Says whether a member would start: it tries its encryption key, the files that its settings name, its ports and its archive.
-            Without arguments, systemd runs it as it runs etcd.service, and it warns of what a reboot would break. The running member
+            Without arguments, systemd runs it as it runs etcd.service, and it finds what a reboot would break. The running member
             reports that verdict to `etcdctl member ok-to-stop`. After -- it takes flags and ETCD_* variables as the server does.
             It creates and deletes one object in the archive; only `etcdctl archive status` can tell whether that archive is this
             cluster's. Exit code 1 if something fails. Warnings, such as for a misspelt setting, do not change it.
@@ -42,8 +43,10 @@ internal static class CheckCommand
             : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile), run.Flags.Text(Unit)));
         string verdict =
             $"Found no {(report.WarningLines.Length > 0 ? "other " : "")}problem with its key, files, ports or access to the archive";
+        // The packages look for this line.
+        string restart = report.Problems.All(static each => each.Need == NextBoot.Reboot) ? "A restart without a reboot would work.\n" : "";
         if (!run.WritesJson)
-            run.Terminal.Out.Write(report.WarningLines + (report.IsReady ? verdict + ".\n" : report.ProblemLines));
+            run.Terminal.Out.Write(report.WarningLines + (report.IsReady ? verdict + ".\n" : report.ProblemLines + restart));
         run.Report(report.WriteTo);
         run.ExitCode = report.IsReady ? ExitCode.Success : ExitCode.Error;
     }

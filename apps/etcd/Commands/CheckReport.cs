@@ -21,7 +21,9 @@ internal sealed record CheckReport
 
     public bool IsReady => Problems.Count == 0;
 
-    public bool WouldStart => Problems.All(static problem => problem.Need is Archive or Renewal);
+    public bool WouldStart => Problems.All(static problem => problem.Need is Archive or Renewal or NextBoot.Reboot);
+
+    public bool MayFailAfterReboot => Problems.Any(static problem => problem.Need == NextBoot.Reboot);
 
     public string ProblemLines => string.Concat(Problems.Select(static one => $"  problem  {one.Message}\n  fix      {one.Cure}\n"));
 
@@ -52,7 +54,7 @@ internal sealed record CheckReport
     public CheckReport WithWarnings(IEnumerable<string> found) => this with { Warnings = [.. Warnings.Union(found)] };
 
     public CheckReport WithFindings(IEnumerable<StartFinding> findings) => findings.Aggregate(this, static (report, finding) =>
-        finding.Problem.Level == HealthLevel.Error
+        finding.Problem.Level != HealthLevel.Warning
             ? report.WithProblems(finding.Need, new BootException(finding.Problem.Cause, finding.Problem.Fix))
             : report.WithWarnings([$"{finding.Problem.Cause}; {finding.Problem.Fix}"]));
 

@@ -1,6 +1,9 @@
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
+using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Restarting;
+using Etcd.Server.Boot;
 using Etcd.Settings;
 
 namespace Etcd.App.Commands;
@@ -14,13 +17,21 @@ internal static class ServiceCheck
     {
         using var trial = new ServiceTrial(service);
         CheckReport report = UnitCheck.AddFindings(await trial.RunAsync(cancellationToken), service);
-        if (service.Unit is not { } unit)
+        if (service.Unit is not { Files: var unit })
             return report;
-        bool isRunning = MemberProcess.FindIn(unit.Name) is not null;
-        List<StartFinding> ofBoot = new NextBoot(unit.Files, PathsOf(service), isRunning).Judge();
-        // The trial has named the credentials that are missing.
-        return report.WithFindings(ofBoot.Where(finding => finding.Problem.Level != HealthLevel.Error || report.WouldStart))
-            .WithWarnings(isRunning ? FindUnloadedChanges(unit.Name) : []);
+        RunningProcess? member = MemberProcess.FindIn(unit.Name);
+        ServerOptions? options = TryParse(service);
+        IEnumerable<string> paths = options is null ? [] : NextBoot.PathsOf(options, service.Variables.GetValueOrDefault);
+        // The trial has named the files whose lack has stopped it.
+        bool hasFailed = !report.WouldStart;
+        report = report.WithFindings(new NextBoot(unit, paths.Select(service.PathOf), isRunning: member is not null).Judge()
+            .Where(finding => finding.Problem.Level != HealthLevel.Error || !hasFailed));
+        if (!UnitFiles.HasSystemd || !Environment.IsPrivilegedProcess)
+            return report;
+        if (!hasFailed && member is not null && options is not null)
+            report = report.WithProblems("data", FindOtherData(member, service.PathOf(options.Member.DatabasePath)));
+        string[] data = options is null ? [] : [options.DataDir, options.WalDir];
+        return SystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0).Select(service.PathOf), member is not null);
     }
 
     /// <summary>Also tells the running member the verdict, for <c>ok-to-stop</c> and doctor.</summary>
@@ -31,25 +42,42 @@ internal static class ServiceCheck
         var stamps = new UnitStamps(files);
         CheckReport report = await RunAsync(ServerLaunch.FromUnitFiles(files), cancellationToken);
         if (Environment.IsPrivilegedProcess)
-            stamps.Record(report.WouldStart ? true : report.Problems.Any(static each => each.Need == CheckReport.Systemd) ? false : null);
+        {
+            stamps.Record(
+                report.Problems.Any(static each => each.Need == CheckReport.Systemd) ? RecordedVerdict.Broken
+                : !report.WouldStart || report.MayFailAfterReboot ? RecordedVerdict.None
+                : HasNewSecrets(files) ? RecordedVerdict.PassedWithNewSecrets
+                : RecordedVerdict.Passed);
+        }
         return report;
     }
 
-    private static string[] PathsOf(ServerLaunch service)
+    /// <returns>Null if the settings are invalid, which the trial reports, or if only systemd knows a value.</returns>
+    private static ServerOptions? TryParse(ServerLaunch service)
     {
         try
         {
-            return [.. NextBoot.PathsOf(service.Parse(out _).Options, service.Variables.GetValueOrDefault).Select(service.PathOf)];
+            return service.WithoutPlaceholders().Parse(out _) is { Failure: null } parsed ? parsed.Options : null;
         }
         catch (SettingsException)
         {
-            return []; // The trial reports a config file that cannot be used.
+            return null;
         }
     }
 
-    /// <summary>A reboot reads the unit's files, but a restart uses what systemd has loaded.</summary>
-    private static string[] FindUnloadedChanges(string unit) =>
-        Programs.Run(Programs.Prepare("systemctl", "show", "--value", "--property=NeedDaemonReload", unit)).Text == "yes"
-            ? [$"systemd has not loaded the latest changes to {unit}; before a restart, run: systemctl daemon-reload"]
-            : [];
+    /// <summary>The trial has seen data there, which may be an old copy. Under a root of its own, the member's paths are not ours.</summary>
+    private static IEnumerable<BootException> FindOtherData(RunningProcess member, string database)
+    {
+        string asMemberSees = $"{member.Folder}/root{database}";
+        if (File.Exists(asMemberSees) && RealFileSystem.Instance.FindLockHolder(asMemberSees) is null)
+        {
+            yield return new BootException(
+                $"the running member does not use {database}, with which its next start would go on",
+                "do not stop it; undo the change of its settings, the move or the mount");
+        }
+    }
+
+    private static bool HasNewSecrets(UnitFiles unit) => unit.Credentials.Where(static each => each.IsEncrypted).Any(credential =>
+        Path.Join(unit.CredentialFolder, credential.Name) is var inUse && File.Exists(inUse)
+        && credential.TryDecrypt()?.AsSpan().SequenceEqual(File.ReadAllBytes(inUse)) == false);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
+using Etcd.Hosting.Restarting;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Server.Boot;
@@ -67,6 +68,12 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
     {
         if (!Environment.IsPrivilegedProcess || !UnitFiles.HasSystemd || _service.Unit is not { } unit)
             return await RunAsUserAsync(cancellationToken);
+        if (MemberProcess.FindIn(unit.Name) is { } member)
+        {
+            string ports = string.Join(',', member.ReadListeningPorts());
+            _changes.Add($"Environment={NextStart.PortsVariable}={ports}");
+            _service = _service with { Variables = _service.Variables.Append(new(NextStart.PortsVariable, ports)).ToDictionary() };
+        }
         // A dynamic user depends on the unit's name.
         if (!unit.Files.IsOn("DynamicUser") && await TryAsUnitAsync(unit, cancellationToken) is { } report)
             return report;
@@ -178,14 +185,17 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
         bool hasCredentials = _credentials.Count > 0 && Environment.IsPrivilegedProcess;
         if (hasCredentials && ExplainBrokenCredentials() is { } broken)
             return new CheckReport().WithProblems(CheckReport.Systemd, broken);
-        FileOwner? owner = FileOwner.Find(launch.Unit?.User ?? "");
+        bool isDynamic = launch.Unit?.Files.IsOn("DynamicUser") == true;
+        string user = isDynamic ? "" : launch.Unit?.User ?? "";
+        FileOwner? owner = FileOwner.Find(user);
         string? credentials = hasCredentials ? CopyCredentials(owner) : null;
         string InTrial(string value) =>
             credentials is null ? value : value.Replace(launch.Unit!.Files.CredentialFolder, credentials, StringComparison.Ordinal);
 
-        string[] withGroups = SwitchToGroupsOf(launch.Unit), command = [.. withGroups, .. s_check, .. launch.Arguments.Select(InTrial)];
+        string[] withGroups = isDynamic ? [] : SwitchToGroupsOf(launch.Unit);
+        string[] command = [.. withGroups, .. s_check, .. launch.Arguments.Select(InTrial)];
         ProcessStartInfo start = Programs.Prepare(command[0], command[1..]);
-        start.UserName = withGroups.Length > 0 || owner is { IsCurrentUser: true } ? "" : owner?.Name ?? launch.Unit?.User;
+        start.UserName = withGroups.Length > 0 || owner is { IsCurrentUser: true } ? "" : owner?.Name ?? user;
         start.WorkingDirectory = Directory.Exists(launch.WorkingDirectory) ? launch.WorkingDirectory : "/";
         foreach (string name in start.Environment.Keys.Except(["PATH", "DOTNET_ROOT"]).ToArray())
             start.Environment.Remove(name);

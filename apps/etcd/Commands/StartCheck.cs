@@ -3,6 +3,7 @@ using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Archive.Writing;
+using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -27,7 +28,8 @@ internal static class StartCheck
         Task archive = CheckArchiveAsync(options, cancellationToken);
         var start = new NextStart(options, present: null, log, cancellationToken);
         List<StartFinding> findings = await Task.Run(start.Judge, cancellationToken);
-        findings.AddRange(StartFinding.Collect((CheckReport.Renewal, () => CheckRenewal(options))));
+        bool hasKey = !findings.Exists(static finding => finding.Need is "key" or "files" && finding.Problem.Level == HealthLevel.Error);
+        findings.AddRange(StartFinding.Collect((CheckReport.Renewal, () => CheckRenewal(options, hasKey))));
         await archive.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         if (archive.Exception?.InnerException is { } failure)
@@ -64,10 +66,13 @@ internal static class StartCheck
         }
     }
 
-    private static IEnumerable<HealthProblem> CheckRenewal(ServerOptions options)
+    private static IEnumerable<HealthProblem> CheckRenewal(ServerOptions options, bool hasKey)
     {
         if (KeeperSetup.PkiOf(options, Logger.None) is not { } pki)
             return [];
+        // Without the key, which the start's verdict reports, a sealed CA cannot be read.
+        if (hasKey)
+            AuthorityFolder.Read(pki.CaDirectory, pki.Certificates.Files);
         AccessProblem[] closed = [.. pki.Certificates.Pairs.Select(static pair => Path.GetDirectoryName(pair.CertificateFile) ?? "")
             .Prepend(pki.CaDirectory).Distinct(StringComparer.Ordinal).Select(AccessProblem.Find).OfType<AccessProblem>()];
         if (closed is not [var first, ..])

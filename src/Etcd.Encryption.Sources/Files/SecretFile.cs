@@ -39,7 +39,9 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw Invalid.Key($"{this} does not exist", fixIfMissing + SandboxHint(), failure);
+            throw Invalid.Key(
+                $"{this} does not exist",
+                Credential is null ? fixIfMissing + SandboxHint() : $"the unit lacks it; {UnitCredential.HowToChange(Credential)}", failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

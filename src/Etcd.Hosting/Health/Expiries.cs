@@ -51,7 +51,7 @@ internal sealed class Expiries(Func<IEnumerable<Expiry>> list, TimeProvider cloc
     }
 
     /// <summary>Logs the warnings that the member would log about them, and about key sources that it cannot use.</summary>
-    /// <inheritdoc cref="Find" path="/remarks"/>
+    /// <remarks>Sealed keys must have been unlocked.</remarks>
     public static void Warn(ServerOptions options, Keyring keys, Logger log, CancellationToken cancellationToken)
     {
         foreach (UnusableSource source in keys.FindUnusable(cancellationToken))

@@ -22,6 +22,24 @@ internal static class ReservedListeners
     public static ListenSockets Take(bool isShared, params IEnumerable<(string Flag, IReadOnlyList<Uri> Urls)> listeners) =>
         Add(new ListenSockets(isShared), listeners);
 
+    /// <summary>For the settings of a running member, whose ports cannot be taken.</summary>
+    /// <exception cref="BootException">Two flags name the same port on the same address.</exception>
+    public static void RejectOverlaps(ServerOptions options)
+    {
+        var flags = new Dictionary<EndPoint, string>();
+        foreach ((string flag, IReadOnlyList<Uri> urls) in OfClients(options).Prepend(OfPeers(options)))
+        {
+            foreach (Uri url in urls.Where(static url => !ListenAddress.IsUnix(url) && url.Port > 0))
+            {
+                if (!flags.TryAdd(ListenAddress.Of(url), flag) && flags[ListenAddress.Of(url)] is var other && other != flag)
+                    throw SameAddress(url, other, flag);
+            }
+        }
+    }
+
+    private static BootException SameAddress(Uri url, string first, string second) =>
+        new($"listen tcp {ListenAddress.Print(url)}: {first} and {second} name the same address", $"give {second} a port of its own");
+
     private static (string, IReadOnlyList<Uri>) OfPeers(ServerOptions options) => ("--listen-peer-urls", options.ListenPeerUrls);
 
     private static (string, IReadOnlyList<Uri>)[] OfClients(ServerOptions options) =>
@@ -63,7 +81,7 @@ internal static class ReservedListeners
             // URLs of one flag may share an address: https and http on one port.
             if (other == flag)
                 return;
-            throw new BootException($"listen tcp {name}: {other} and {flag} name the same address", $"give {flag} a port of its own");
+            throw SameAddress(url, other, flag);
         }
         // The kernel would reject the second one only when it listens, after the member has started.
         if (!sockets.IsShared && !isChosenByKernel && FindOverlap(flags, address) is { } overlap)

@@ -12,8 +12,16 @@ namespace Etcd.Hosting.Restarting;
 /// running member both ask it. It reads only files that the member's user can see.</summary>
 /// <param name="paths">All that the member's settings name, as <see cref="PathsOf"/> lists them.</param>
 /// <param name="isRunning">Whether systemd runs the member at present.</param>
-internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool isRunning)
+/// <param name="isMember">Whether this process is that member.</param>
+internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool isRunning, bool isMember = false)
 {
+    /// <summary>The need whose lack does not hinder a restart.</summary>
+    public const string Reboot = "reboot";
+
+    /// <summary>The kernel and systemd fill these folders in memory at each boot. The last has only limits of resources.</summary>
+    private static readonly string[] s_madeAtBoot =
+        ["/run/credentials/", "/run/systemd/generator/", "/run/systemd/resolve/", "/run/dbus/", "/dev/log/", "/run/systemd/system.control/"];
+
     /// <summary>The files and folders without which a start fails or begins an empty store. Some may be relative.</summary>
     /// <remarks>A start waits for Vault's token file, which Vault Agent writes after each boot.</remarks>
     public static IEnumerable<string> PathsOf(ServerOptions options, Func<string, string?> variable)
@@ -21,6 +29,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         IEnumerable<string?> all =
         [
             options.ConfigFile, options.DataDir, options.WalDir, options.CaDir, options.KeyPasswordFile, options.LimitsFile,
+            .. options.LogOutputs.Where(LogSetup.IsFile).Where(static file => !FileStatus.IsStreamAt(file)).Select(Path.GetDirectoryName),
             options.AuditPolicyFile, options.Member.Audit.SigningKeyFile, .. MemberFiles.TokenKeys(options),
             .. MemberFiles.KeySourceFiles(options)
                 .Where(path => !options.EncryptionKey.Contains($"token-file={path}", StringComparison.Ordinal)),
@@ -32,20 +41,21 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     }
 
     public List<StartFinding> Judge() =>
-        StartFinding.Collect(("unit", CheckUnit), ("credentials", CheckCredentials), ("reboot", CheckLastingFiles));
+        StartFinding.Collect(("unit", CheckUnit), ("credentials", CheckCredentials), (Reboot, CheckEnabled), (Reboot, CheckLastingFiles));
 
     /// <summary>False for a file in a folder that this user may not enter.</summary>
     private static bool IsMissing(string path) => !Path.Exists(path) && AccessProblem.FindForReading(path) is null;
 
     /// <summary>A machine without a disk has all its files in memory, and fills them again at each boot.</summary>
     private static bool IsLostAtReboot(string path) => path.StartsWith("/tmp/", StringComparison.Ordinal)
-        || (MemoryFiles.Has(path) && !FileStatus.IsStreamAt(path) && !MemoryFiles.Has("/etc"));
+        || (path is not ("/" or "/run" or "/tmp" or "/dev" or "/dev/shm") && MemoryFiles.Has(path)
+            && !FileStatus.IsStreamAt(path) && !MemoryFiles.Has("/etc"));
 
     private IEnumerable<HealthProblem> CheckUnit()
     {
-        string[] program = [.. unit.Values("ExecStart").TakeLast(1)
-            .SelectMany(static start => ServiceUnit.Words(start[ServiceUnit.PrefixOf(start).Length..]).Take(1)).Where(Path.IsPathRooted)];
-        foreach (string path in ServiceUnit.FindEnvironmentFiles(unit).Concat(isRunning ? program : []).Where(IsMissing))
+        // The member's sandbox may hide what systemd needs, so the member only notices when such a path goes (UnitStamps).
+        IEnumerable<string> ofSystemd = UnitFiles.HasSystemd && !isMember ? ServiceUnit.FindNeededPaths(unit) : [];
+        foreach (string path in ServiceUnit.FindEnvironmentFiles(unit).Concat(ofSystemd).Where(IsMissing))
         {
             yield return new(HealthLevel.Error, "could not start again: a file that its unit names is missing")
             {
@@ -53,12 +63,32 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
                 Fix = $"put it back, or correct the unit: systemctl edit {unit.Name}",
             };
         }
-        if (isRunning && unit.Values("WantedBy", "[Install]").Any() && !unit.IsEnabled)
+        string[] families = [.. unit.Values("RestrictAddressFamilies").SelectMany(ServiceUnit.Words)];
+        if (unit.Values("Type").LastOrDefault() == "notify" && families is [[not '~', ..], ..] && !families.Contains("AF_UNIX"))
         {
-            yield return new(HealthLevel.Warning, "would not start after a reboot: its service is not enabled")
+            yield return new(HealthLevel.Error, "could not start again: it could not tell systemd that it is ready")
+            {
+                Cause = $"{unit.Name} has Type=notify, and its RestrictAddressFamilies= lacks AF_UNIX",
+                Fix = $"add RestrictAddressFamilies=AF_UNIX with `systemctl edit {unit.Name}`",
+            };
+        }
+        if (isMember && unit.IsMasked)
+        {
+            yield return new(HealthLevel.Error, "could not start again: its service is masked")
+            {
+                Fix = $"run: systemctl unmask {unit.Name}",
+            };
+        }
+    }
+
+    private IEnumerable<HealthProblem> CheckEnabled()
+    {
+        if (isRunning && UnitFiles.HasSystemd && unit.Values("WantedBy", "[Install]").Any() && !unit.IsEnabled)
+        {
+            yield return new(HealthLevel.Unknown, "would not start after a reboot: its service is not enabled")
             {
                 Cause = $"{unit.Name} is not enabled, so a reboot does not start it",
-                Fix = $"run: systemctl unmask {unit.Name} && systemctl enable {unit.Name}",
+                Fix = $"run `systemctl enable {unit.Name}`. If something else starts it, add an empty WantedBy= to [Install] in its unit",
             };
         }
     }
@@ -108,16 +138,22 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     private IEnumerable<HealthProblem> CheckLastingFiles()
     {
         IEnumerable<string> declared = unit.Values("AssertPathExists", "[Unit]");
+        IEnumerable<string> needed =
+        [
+            .. paths, .. unit.Credentials.Select(static each => each.Path), .. ServiceUnit.FindEnvironmentFiles(unit),
+            .. ServiceUnit.FindNeededPaths(unit), .. unit.Paths.Where(static path => !path.Contains("/service.d/", StringComparison.Ordinal)),
+        ];
         string[] lost =
         [
-            .. paths.Concat(unit.Credentials.Select(static each => each.Path)).Concat(ServiceUnit.FindEnvironmentFiles(unit)).Distinct()
-                .Where(static path => !path.StartsWith("/run/credentials/", StringComparison.Ordinal) && IsLostAtReboot(path))
+            .. needed.Distinct().Where(path => IsLostAtReboot(path) && !ServiceUnit.IsCreated(unit, path))
+                .Where(static path => !s_madeAtBoot.Any(folder => $"{path}/".StartsWith(folder, StringComparison.Ordinal)))
                 .Where(path => !declared.Any(known => $"{path}/".StartsWith($"{known.TrimEnd('/')}/", StringComparison.Ordinal))),
         ];
         if (lost.Length == 0 || unit.Values("ExecStartPre").Any(command => lost.All(path => IsNamedBy(command, path))))
             yield break;
         bool removesAtStop = unit.IsOn("RemoveIPC") && lost.Any(static path => path.StartsWith("/dev/shm/", StringComparison.Ordinal));
-        yield return new(HealthLevel.Warning, "may not start after a reboot: it needs a file that a reboot deletes")
+        yield return new(
+            isRunning ? HealthLevel.Unknown : HealthLevel.Warning, "may not start after a reboot: it needs a file that a reboot deletes")
         {
             Cause = $"a reboot deletes {string.Join(", ", lost)}{(removesAtStop ? ", and RemoveIPC= does so at each stop" : "")}",
             Fix = "bind a secret with `etcd secret set`, and move other files to a disk. If another unit writes them at each boot, add "

@@ -1,9 +1,10 @@
+using System.Globalization;
 using System.Net.NetworkInformation;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment;
-using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
@@ -17,6 +18,7 @@ using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
 using Etcd.Networking.Sockets;
+using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
@@ -32,12 +34,19 @@ namespace Etcd.Hosting.Restarting;
 /// <param name="log">Gets the warnings that the start would log.</param>
 internal sealed class NextStart(ServerOptions next, PresentStart? present, Logger log, CancellationToken cancellationToken)
 {
-    private readonly RunningProcess? _other =
-        present is null && RealFileSystem.Instance.FindLockHolder(next.Member.DatabasePath) is { } id ? new RunningProcess(id) : null;
+    /// <summary>The variable in which root names the running member's ports to a trial, whose sandbox may hide that process.</summary>
+    public const string PortsVariable = "CHECK_ETCD_RUNNING_PORTS";
+
+    /// <summary>The ports of a running member that is another process; null if there is none.</summary>
+    private readonly int[]? _otherPorts = present is not null ? null
+        : Environment.GetEnvironmentVariable(PortsVariable) is { } given
+            ? [.. given.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static port => int.Parse(port, CultureInfo.InvariantCulture))]
+        : RealFileSystem.Instance.FindLockHolder(next.Member.DatabasePath) is { } id ? new RunningProcess(id).ReadListeningPorts()
+        : null;
 
     private bool _hasKey;
 
-    private bool IsRunning => present is not null || _other is not null;
+    private bool IsRunning => present is not null || _otherPorts is not null;
 
     public List<StartFinding> Judge() => StartFinding.Collect(
         ("data", CheckData), ("addresses", CheckAddresses), ("key", CheckKey), ("files", CheckFiles), ("members", CheckForcedStart));
@@ -64,6 +73,15 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
                     + "the later writes, so otherwise replace the member, or restore a lone one from that snapshot",
             };
         }
+        else if (!hasBegun && FindFormerMember() is { } record)
+        {
+            bool rejoins = record.Peers.Count > 0 && next.Member.RepairsItself;
+            yield return new(rejoins ? HealthLevel.Warning : HealthLevel.Error, "has lost its data")
+            {
+                Cause = $"this member has run, and {next.Member.LogDirectory} has no log{(rejoins ? ", so it will rejoin its cluster" : "")}",
+                Fix = "correct its data directory, or put the data back; a lone member is restored with `etcdutl restore`",
+            };
+        }
         else if (!hasBegun && next.Given.ContainsKey(MemberSettings.InitialCluster) && next.InitialCluster.Length > 0
             && next.Given.GetValueOrDefault("proxy", "off") == "off")
         {
@@ -71,19 +89,30 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         }
     }
 
+    /// <returns>The record of a managed member that has served, unless a restore has given it a database to begin with.</returns>
+    private MemberRecord? FindFormerMember() =>
+        next.CaDir.Length > 0 && !next.Pod.IsOn && !File.Exists(next.Member.DatabasePath)
+        && MemberRecord.Read(MemberRecord.PathBeside(next.PeerTls.CertFile), ManagedFiles.Real) is { Stage: MemberStage.Running } record
+            ? record
+            : null;
+
     private IEnumerable<HealthProblem> CheckAddresses()
     {
         if (!IsRunning)
         {
+            RejectOtherServer();
             ReservedListeners.Take(next).Dispose();
             return [];
         }
         Uri[] urls = TcpListenUrls(next);
-        int[] own = _other?.ReadListeningPorts() ?? [.. TcpListenUrls(present!.Options).Select(static url => url.Port)];
+        int[] own = _otherPorts ?? [.. TcpListenUrls(present!.Options).Select(static url => url.Port)];
         if (urls.FirstOrDefault(IsElsewhere) is { } url)
             throw new BootException($"{url.Host} is not an address of this machine", "give the machine that address, or correct the URLs");
         if (urls.FirstOrDefault(added => !own.Contains(added.Port) && IsTaken(added)) is { } taken)
             throw new BootException($"another process listens on {ListenAddress.Print(taken)}", "stop that process, or correct the URLs");
+        ReservedListeners.RejectOverlaps(next);
+        // A new port may need a right that the member lacks.
+        ReservedListeners.Take(next.SocketReusePort, ("its flag", [.. urls.Where(added => !own.Contains(added.Port))])).Dispose();
         return [];
 
         static bool IsTaken(Uri url) => ListenAddress.AddressOf(url) is { } address
@@ -94,6 +123,23 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         static bool IsElsewhere(Uri url) =>
             ListenAddress.AddressOf(url) is { IsIPv6LinkLocal: false, IsIPv4MappedToIPv6: false } address
             && !HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
+    }
+
+    /// <summary>A member whose files were deleted or moved still serves, and its memory may be the only copy of its data.</summary>
+    private void RejectOtherServer()
+    {
+        int[] ports = [.. next.ListenPeerUrls.Where(static url => !ListenAddress.IsUnix(url)).Select(static url => url.Port)];
+        try
+        {
+            ReservedListeners.TakeForPeers(next).Dispose();
+        }
+        catch (BootException taken) when (MemberProcess.FindListener(ports) is { } server)
+        {
+            throw new BootException(
+                $"{taken.Message}; an etcd listens there (process {server.Id}), which does not use {next.Member.DatabasePath}",
+                "if that is this member, do not stop it: save a snapshot from it, and put its data or its settings back. Otherwise stop "
+                    + "it, or choose another address with --listen-peer-urls");
+        }
     }
 
     private IEnumerable<HealthProblem> CheckKey()
@@ -193,11 +239,9 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         // The running member has read a pipe, and cannot read it again.
         if (present is null || !MemberFiles.TokenKeys(next).Any(FileStatus.IsStreamAt))
             TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
-        if (KeeperSetup.PkiOf(next, Logger.None) is { } pki)
-            AuthorityFolder.Read(pki.CaDirectory, pki.Certificates.Files);
         DiscoverySetup.CheckFiles(next);
         // The other members keep their open connections, so they would notice only after a restart. Only the member knows for sure.
-        if (wrongPeerName is not null && (_other is not null || present is { HadItsPeerName: true, HasPeers: true }))
+        if (wrongPeerName is not null && (_otherPorts is not null || present is { HadItsPeerName: true, HasPeers: true }))
         {
             yield return new(
                 present is null ? HealthLevel.Warning : HealthLevel.Error,

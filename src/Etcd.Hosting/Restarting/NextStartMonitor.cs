@@ -69,8 +69,10 @@ internal sealed class NextStartMonitor(PresentStart present)
         findings.AddRange(StartFinding.Collect(("libraries", () => CheckLibraries(next, unit))));
         if (unit is not null)
         {
-            IEnumerable<string> paths = NextBoot.PathsOf(next, Environment.GetEnvironmentVariable).Select(Path.GetFullPath);
-            findings.AddRange(new NextBoot(unit, paths, isRunning: true).Judge());
+            // Settings that root has proved and this member cannot read may name other files.
+            IEnumerable<string> paths = changed is null && _unit!.HasProvedChange ? []
+                : NextBoot.PathsOf(next, Environment.GetEnvironmentVariable).Select(Path.GetFullPath);
+            findings.AddRange(new NextBoot(unit, paths, isRunning: true, isMember: true).Judge());
         }
         return findings.Select(static finding => finding.Problem).Concat(doubt is null ? [] : [doubt]);
     }

@@ -64,16 +64,21 @@ internal sealed class OwnUnit
         changed = _serviceVariables is not null && ServiceVariablesOf(launch)?.SequenceEqual(_serviceVariables) == true
             ? CommandLine.Parse(launch!.Arguments, launch.Variables)
             : null;
-        bool? hasPassed = stamps.ReadRecordTime() == _recordAtStart ? null : stamps.FindVerdict(_atStart);
-        HasProvedChange = hasPassed == true && !(isSameUnit && isSameVariables)
+        RecordedVerdict verdict = stamps.ReadRecordTime() == _recordAtStart ? RecordedVerdict.None : stamps.FindVerdict(_atStart);
+        HasProvedChange = verdict is RecordedVerdict.Passed or RecordedVerdict.PassedWithNewSecrets && !(isSameUnit && isSameVariables)
             && TimeProvider.System.GetUtcNow().UtcDateTime - stamps.ReadRecordTime() < s_proofLifetime;
-        doubt = hasPassed switch
+        doubt = verdict switch
         {
-            false => new(HealthLevel.Error, $"could not start again: `{CheckCommand}` has found that systemd cannot set up its unit")
+            RecordedVerdict.PassedWithNewSecrets => new(HealthLevel.Warning, "has a new secret that it neither uses nor checks yet")
+            {
+                Fix = $"restart it: systemctl restart {_name}",
+            },
+            RecordedVerdict.Broken => new(
+                HealthLevel.Error, $"could not start again: `{CheckCommand}` has found that systemd cannot set up its unit")
             {
                 Fix = $"do not stop it; run `{CheckCommand}` as root on its machine, and follow its advice",
             },
-            null when changed is null && !(isSameUnit && isSameVariables) => new(
+            RecordedVerdict.None when changed is null && !(isSameUnit && isSameVariables) => new(
                 HealthLevel.Unknown, $"has a changed unit, setting or credential; only root can try it, with `{CheckCommand}` there")
             {
                 Fix = $"run `{CheckCommand}` as root on its machine",

@@ -4,8 +4,8 @@ using Etcd.Tls;
 
 namespace Etcd.Hosting.Restarting;
 
-/// <summary>What stands in the way of a member's next start. It is an error if that start would fail, and a warning if a later one
-/// may.</summary>
+/// <summary>What stands in the way of a member's next start. It is an error if that start would fail, unknown if it may, and a
+/// warning if a later one may.</summary>
 /// <param name="Need">The name of what the start needs, such as <c>key</c>.</param>
 internal sealed record StartFinding(string Need, HealthProblem Problem)
 {

@@ -25,6 +25,11 @@ public sealed class ServiceNotifier
         string path = environment.GetValueOrDefault("NOTIFY_SOCKET", "");
         if (path.Length == 0)
             return;
+        if (!Socket.OSSupportsUnixDomainSockets)
+        {
+            _log.Warn("cannot tell systemd that the member is ready", ("fix", "add AF_UNIX to RestrictAddressFamilies= in its unit"));
+            return;
+        }
         _socket = new UnixDomainSocketEndPoint(path[0] == '@' ? '\0' + path[1..] : path); // An @ stands for the abstract namespace.
         string watched = environment.GetValueOrDefault("WATCHDOG_PID", "");
         bool isForUs = watched.Length == 0 || watched == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);

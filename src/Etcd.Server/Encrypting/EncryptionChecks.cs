@@ -49,7 +49,8 @@ internal static class EncryptionChecks
         ? new(HealthLevel.Warning, $"has no key for the snapshots and backups of member {mismatch.Peer.Title}")
         {
             Cause = failure.Message,
-            Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far",
+            Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far. "
+                + "To a credential, `etcd secret add encryption-key -` adds a key",
         }
         : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Peer.Title} does not")
         {

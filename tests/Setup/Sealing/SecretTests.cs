@@ -18,7 +18,8 @@ public sealed class SecretTests
         start_tpm; bound; start_member; openssl rand 32 >raw; od -An -v -tx1 raw | tr -d ' \n' >new; echo >>new; cp $cred before
         fails etcd secret set encryption-key raw --only; says 'wrong encryption key'; says 'Nothing was changed'; cmp $cred before
         echo short >typo; fails etcd secret set encryption-key typo; says 'neither hex nor base64'; cmp $cred before
-        etcd secret add encryption-key - <raw; holds key new
+        fails etcd secret set encryption_key new; says 'write encryption-key'
+        etcd secret add encryption-key - <raw; holds key new; doctor_says 'has a new secret'
         fails etcd secret set encryption-key new --restart; says 'not restarted.*0 of 1 voters'; holds new key
         test -z "$(find /etc/etcd -name '*.old-*')"
         stop_member; start_member; etcd secret set encryption-key new --only; holds new
@@ -65,8 +66,17 @@ public sealed class SecretTests
         drop_in LimitNOFILE=5000; doctor_says 'only root can try it'; etcd check; doctor_says ^healthy
         openssl rand -hex 32 | systemd-creds encrypt --with-key=host --name=encryption-key - $cred; chmod 644 $cred
         fails etcd check; says 'wrong encryption key'; doctor_says 'only root can try it'
-        etcd secret set encryption-key key; doctor_says ^healthy
-        echo damaged >/etc/etcd/ca/ca-key.pem; fails etcd check; doctor_says 'could not start again.*ca-key.pem'
+        etcd secret set encryption-key key --only; doctor_says ^healthy
+        echo damaged >/etc/etcd/ca/ca-key.pem; fails etcd check; doctor_says 'cannot renew'
+        test -z "$(grep 'could not start' said)"
+        """);
+
+    [Fact]
+    public void StoppedMember_WithoutItsDropInOrItsData_FailsTheCheckWithAFix() => Run("""
+        start_tpm; bound; start_member; stop_member; rm /etc/systemd/system/etcd.service.d/key.conf
+        drop_in LoadCredential=other:/etc/passwd; fails etcd check; says 'etcd secret set encryption-key -'
+        etcd secret set encryption-key - <key; etcd check
+        echo ETCD_DATA_DIR=/var/lib/etcd/typo >>$conf; fails etcd check; says 'this member has run'
         """);
 
     [Fact]

@@ -76,6 +76,8 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         var layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(run.Flags.IsChanged("dir")
             ? run.Flags.Text("dir")
             : Path.Combine(Path.GetDirectoryName(_options.PeerTls.CertFile)!, $"managed-{_options.Name}")));
+        if (layout.Root.StartsWith("/run/credentials/", StringComparison.Ordinal))
+            throw new BootException("the peer certificate is a credential, whose folder is read-only", "add --dir /var/lib/etcd-managed");
         CheckFolder(layout, cluster.Self.Id);
         MemberCertificates old = KeeperSetup.FilesOf(_options, layout.AuthorityFolder);
         Dictionary<string, string> settings = NewSettings(layout, old.Server);

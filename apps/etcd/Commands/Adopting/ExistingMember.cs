@@ -136,11 +136,13 @@ internal sealed class ExistingMember
     private static ServerLaunch Reread(ServiceUnit unit) =>
         ServerLaunch.FromUnit(unit.Files.Instance.Length > 0 && UnitFiles.TryOpen(unit.Name) is not null ? unit.Name : unit.Files.Paths[0]);
 
-    /// <summary>The one that has the setting, though a later one may have been added since; or else the one that wins.</summary>
+    /// <summary>The one that has the setting, though a later one may have been added since; or else the one that wins. A file in
+    /// /run is written anew at each start, and would lose the setting.</summary>
     private static SettingsFile? FindFileOf(ServiceUnit? unit)
     {
         SettingsFile[] files =
-            [.. (unit?.EnvironmentFiles ?? []).Select(static path => new SettingsFile(path, isYaml: false, isOfUnit: true))];
+            [.. (unit?.EnvironmentFiles ?? []).Where(static path => !path.StartsWith("/run/", StringComparison.Ordinal))
+                .Select(static path => new SettingsFile(path, isYaml: false, isOfUnit: true))];
         return files.LastOrDefault(static file => file.Values.ContainsKey(MemberSettings.ManagedDirectory)) ?? files.LastOrDefault();
     }
 }

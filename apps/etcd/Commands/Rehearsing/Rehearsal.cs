@@ -2,6 +2,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Doctor.Moving;
+using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 using Etcd.Store.Comparing;
 
@@ -49,10 +50,11 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
 
     private void AddSettings(CheckReport check)
     {
-        if (check.IsReady)
+        // The move changes nothing about a reboot.
+        if (check.Problems.All(static problem => problem.Need == NextBoot.Reboot))
             _report.Add("settings", Outcome.Ok, $"this server accepts the settings and files of {member.Origin}");
         foreach (CheckProblem problem in check.Problems)
-            _report.Add("settings", Outcome.Failed, problem.Message, problem.Cure);
+            _report.Add("settings", problem.Need == NextBoot.Reboot ? Outcome.Warning : Outcome.Failed, problem.Message, problem.Cure);
         foreach (string warning in check.Warnings.Where(each => !member.ObsoleteCaVariables.Contains(each.Split(' ')[0])))
             _report.Add("settings", Outcome.Warning, warning);
         foreach (string variable in member.ObsoleteCaVariables)

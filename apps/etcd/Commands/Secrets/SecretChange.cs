@@ -159,6 +159,8 @@ internal sealed class SecretChange(bool? usesTpm)
         _settings[MemberSettings.EncryptionKey] =
             string.Join(',', place switch { KeyPlace.First => all.Prepend(own).Distinct(), KeyPlace.Last => all, _ => [own] });
         _notes.Add($"It has {string.Join(", then ", keys.Names)}. Keep your keys elsewhere too, for joins and restores.");
+        if (place == KeyPlace.First && present.Names.Length > 0 && !present.Includes(given))
+            _notes.Add("Give the other members this key at once: without it, they cannot read this member's snapshots and backups.");
         if (plain is not null)
             _notes.Add($"After the restart, delete {plain[FileScheme.Length..]}.");
 
@@ -170,6 +172,12 @@ internal sealed class SecretChange(bool? usesTpm)
 
     private void SetOther(string name, byte[] secret)
     {
+        static string Plain(string word) => word.Replace('_', '-').ToLowerInvariant();
+        if (CredentialVariables.Names.Concat([CredentialFiles.KeyName, Password]).FirstOrDefault(known => Plain(known) == Plain(name))
+            is { } meant && meant != name && !Unit.Credentials.Any(each => each.Name == name))
+        {
+            throw new BootException($"no setting would use a secret named {name}", $"write {meant}");
+        }
         if (ServiceVariables.Has(name) && !CredentialVariables.HoldsSecret(name))
             throw new BootException($"{name} is not a secret", "write it into the member's settings");
         if (name == "VAULT_TOKEN" && _settings[MemberSettings.EncryptionKey]?.Contains("token-file=", StringComparison.Ordinal) == true)

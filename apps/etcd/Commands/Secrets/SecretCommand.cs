@@ -107,7 +107,7 @@ internal static class SecretCommand
     private static byte[] ReadSecret(string name, string file, CommandRun run)
     {
         if (file == "-" && run.Terminal.IsInputTyped())
-            run.Note($"Paste {name}, and press Enter and Ctrl-D:");
+            run.Note($"Paste {name}, which will be visible, and press Enter and Ctrl-D:");
         byte[] secret;
         try
         {

@@ -14,7 +14,8 @@ public static class MemberProcess
     public static RunningProcess? FindIn(string unit) => FindOnly((process, _) => process.ReadService() == unit);
 
     /// <returns>Null unless exactly one server that this user can see listens on one of these ports.</returns>
-    public static RunningProcess? FindListener(int[] ports) => FindOnly((process, _) => process.ReadListeningPorts().Intersect(ports).Any());
+    public static RunningProcess? FindListener(int[] ports) =>
+        FindOnly((process, _) => process.ReadListeningPorts().Intersect(ports).Any());
 
     /// <returns>Null if it does not run, or this user cannot see it.</returns>
     public static RunningProcess? Find(ServerLaunch launch)

@@ -30,8 +30,8 @@ internal static class ServiceCheck
             return report;
         if (!hasFailed && member is not null && options is not null)
             report = report.WithProblems("data", FindOtherData(member, service.PathOf(options.Member.DatabasePath)));
-        string[] data = options is null ? [] : [options.DataDir, options.WalDir];
-        return SystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0).Select(service.PathOf), member is not null);
+        string[] data = options is null ? [] : [service.PathOf(options.DataDir), service.PathOf(options.WalDir)];
+        return SystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0), member is not null);
     }
 
     /// <summary>Also tells the running member the verdict, for <c>ok-to-stop</c> and doctor.</summary>
@@ -65,7 +65,7 @@ internal static class ServiceCheck
         }
     }
 
-    /// <summary>The trial has seen data there, which may be an old copy. Under a root of its own, the member's paths are not ours.</summary>
+    /// <summary>The trial has seen data there, which may be an old copy.</summary>
     private static IEnumerable<BootException> FindOtherData(RunningProcess member, string database)
     {
         string asMemberSees = $"{member.Folder}/root{database}";

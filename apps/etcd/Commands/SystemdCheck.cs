@@ -14,7 +14,8 @@ internal static class SystemdCheck
     /// <param name="dataFolders">Those of the member's data and log.</param>
     public static CheckReport AddFindings(CheckReport report, UnitFiles unit, IEnumerable<string> dataFolders, bool isRunning) => report
         .WithProblems(CheckReport.Systemd, FindRejection(unit))
-        .WithWarnings([.. isRunning ? FindUnloadedChanges(unit) : [], .. FindPassingVariables(), .. dataFolders.SelectMany(FindPassingMount)]);
+        .WithWarnings(isRunning ? FindUnloadedChanges(unit) : [])
+        .WithWarnings([.. FindPassingVariables(unit), .. dataFolders.SelectMany(FindPassingMount)]);
 
     private static ProgramResult? Ask(string program, params string[] arguments)
     {
@@ -28,7 +29,8 @@ internal static class SystemdCheck
         }
     }
 
-    private static string Show(string unit, string property) => Ask("systemctl", "show", "--value", $"--property={property}", unit)?.Text ?? "";
+    private static string Show(string unit, string property) =>
+        Ask("systemctl", "show", "--value", $"--property={property}", unit)?.Text ?? "";
 
     /// <summary>The tool also reports on the units that this one depends on, and a start does not fail for those.</summary>
     private static IEnumerable<BootException> FindRejection(UnitFiles unit)
@@ -51,10 +53,11 @@ internal static class SystemdCheck
         ? [$"systemd has not loaded the latest changes to {unit.Name}; before a restart, run: systemctl daemon-reload"]
         : [];
 
-    private static IEnumerable<string> FindPassingVariables() =>
+    private static IEnumerable<string> FindPassingVariables(UnitFiles unit) =>
         from line in (Ask("systemctl", "show-environment")?.Text ?? "").Split('\n')
         let name = line.Split('=')[0]
         where name.StartsWith("ETCD_", StringComparison.Ordinal) || ServiceVariables.Secrets.Contains(name)
+            || (name != "PATH" && unit.Values("ExecStart").Any(start => start.Contains($"${{{name}}}", StringComparison.Ordinal)))
         select $"systemd gives {name} to every service, which a reboot ends if it is from `systemctl set-environment`; "
             + "move it into the member's settings";
 
@@ -62,11 +65,11 @@ internal static class SystemdCheck
     private static IEnumerable<string> FindPassingMount(string folder)
     {
         if (Ask("findmnt", "--noheadings", "--first-only", "--output=TARGET", "--target", RealFileSystem.Instance.ResolvePath(folder))
-            is { ExitCode: 0, Text: not "/" and var mount } && Show(mount, "FragmentPath") == "" && SinceBoot(mount) > SinceBoot("basic.target")
-            && Ask("findmnt", "--fstab", "--mountpoint", mount) is { ExitCode: not 0 })
+            is { ExitCode: 0, Text: not "/" and var mount } && Show(mount, "FragmentPath") == ""
+            && SinceBoot(mount) > SinceBoot("basic.target") && Ask("findmnt", "--fstab", "--mountpoint", mount) is { ExitCode: not 0 })
         {
-            yield return $"{folder} is on {mount}, which was mounted after the boot and is not in /etc/fstab. Without it, the member has no "
-                + $"data; add it there, and add RequiresMountsFor={mount} to the unit";
+            yield return $"{folder} is on {mount}, which was mounted after the boot and is not in /etc/fstab. Without it, the member "
+                + $"has no data; add it there, and add RequiresMountsFor={mount} to the unit";
         }
 
         static long SinceBoot(string unit) =>

@@ -41,7 +41,8 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
         {
             throw Invalid.Key(
                 $"{this} does not exist",
-                Credential is null ? fixIfMissing + SandboxHint() : $"the unit lacks it; {UnitCredential.HowToChange(Credential)}", failure);
+                Credential is null ? fixIfMissing + SandboxHint() : $"the unit lacks it; {UnitCredential.HowToChange(Credential)}",
+                failure);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -20,7 +20,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
 
     /// <summary>The kernel and systemd fill these folders in memory at each boot. The last has only limits of resources.</summary>
     private static readonly string[] s_madeAtBoot =
-        ["/run/credentials/", "/run/systemd/generator/", "/run/systemd/resolve/", "/run/dbus/", "/dev/log/", "/run/systemd/system.control/"];
+        ["/run/credentials/", "/run/systemd/generator/", "/run/systemd/resolve/", "/run/dbus/", "/run/systemd/system.control/"];
 
     /// <summary>The files and folders without which a start fails or begins an empty store. Some may be relative.</summary>
     /// <remarks>A start waits for Vault's token file, which Vault Agent writes after each boot.</remarks>
@@ -141,7 +141,8 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         IEnumerable<string> needed =
         [
             .. paths, .. unit.Credentials.Select(static each => each.Path), .. ServiceUnit.FindEnvironmentFiles(unit),
-            .. ServiceUnit.FindNeededPaths(unit), .. unit.Paths.Where(static path => !path.Contains("/service.d/", StringComparison.Ordinal)),
+            .. ServiceUnit.FindNeededPaths(unit),
+            .. unit.Paths.Where(static path => !path.Contains("/service.d/", StringComparison.Ordinal)),
         ];
         string[] lost =
         [

@@ -40,7 +40,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
     /// <summary>The ports of a running member that is another process; null if there is none.</summary>
     private readonly int[]? _otherPorts = present is not null ? null
         : Environment.GetEnvironmentVariable(PortsVariable) is { } given
-            ? [.. given.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static port => int.Parse(port, CultureInfo.InvariantCulture))]
+            ? [.. given.Split(',', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static port => int.Parse(port, CultureInfo.InvariantCulture))]
         : RealFileSystem.Instance.FindLockHolder(next.Member.DatabasePath) is { } id ? new RunningProcess(id).ReadListeningPorts()
         : null;
 
@@ -78,7 +79,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
             bool rejoins = record.Peers.Count > 0 && next.Member.RepairsItself;
             yield return new(rejoins ? HealthLevel.Warning : HealthLevel.Error, "has lost its data")
             {
-                Cause = $"this member has run, and {next.Member.LogDirectory} has no log{(rejoins ? ", so it will rejoin its cluster" : "")}",
+                Cause = $"this member has run, and {next.Member.LogDirectory} has no log{(rejoins ? ", so it will rejoin" : "")}",
                 Fix = "correct its data directory, or put the data back; a lone member is restored with `etcdutl restore`",
             };
         }

@@ -189,9 +189,16 @@ public sealed class CallTests
         var canceled = new TaskCompletionSource();
         await using TestServer server = await TestServer.StartAsync([new("test.Echo", "Wait", MethodKind.Unary, async call =>
         {
-            await using CancellationTokenRegistration registration = call.CancellationToken.Register(canceled.SetResult);
             entered.SetResult();
-            return await WaitForeverAsync(call);
+            try
+            {
+                return await WaitForeverAsync(call);
+            }
+            catch (OperationCanceledException)
+            {
+                canceled.SetResult();
+                throw;
+            }
         })]);
         using RawHttp2 client = await RawHttp2.ConnectAsync(server.EndPoint);
         await client.OpenCallAsync(1, "/test.Echo/Wait");

@@ -95,9 +95,9 @@ public sealed class HttpOnHttp2Tests
         var aborted = new TaskCompletionSource();
         await using TestHost server = await StartAsync(async context =>
         {
-            await using CancellationTokenRegistration leaving = context.RequestAborted.Register(aborted.SetResult);
             await context.Response.Body.FlushAsync();
-            await Task.Delay(Timeout.Infinite, context.RequestAborted);
+            await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            aborted.SetResult();
         });
         (await SendAsync(server, new HttpRequestMessage(HttpMethod.Get, "/"))).Dispose();
         await aborted.Task;

@@ -96,7 +96,7 @@ public sealed class ServiceTests
         echo ETCD_ENCRYPTION_KEY=file:/dev/shm/key >$conf
         /given/etcd check >said; says 'warning  a reboot deletes /dev/shm/key; '
         drop_in RemoveIPC=yes; /given/etcd check >said; says 'RemoveIPC= does so at each stop'
-        printf '[Unit]\n%s\n' $(grep -o 'AssertPathExists=[^ ]*' said) >/etc/systemd/system/etcd.service.d/own.conf
+        printf '[Unit]\n%s\n' $(grep -o 'X-MadeAtBoot=[^ ]*' said) >/etc/systemd/system/etcd.service.d/own.conf
         /given/etcd check >said; says 'Found no problem'
         install -d -o etcd /run/logs; echo ETCD_LOG_OUTPUTS=/run/logs/etcd.log >>$conf
         echo '[Service]' >/run/generated; ln -s /run/generated /etc/systemd/system/etcd.service.d/linked.conf

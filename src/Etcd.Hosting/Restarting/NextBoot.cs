@@ -134,10 +134,11 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     private IReadOnlyList<string> ListHiddenCredentialFiles() => unit.Hidden.Count > 0 && Directory.Exists(unit.CredentialFolder)
         && Directory.GetFiles(unit.CredentialFolder).Length > unit.Credentials.Count() ? unit.Hidden : [];
 
-    /// <summary>Another unit may write such a file at each boot. The operator says so with a line that systemd checks too.</summary>
+    /// <summary>Another unit may write such a file at each boot. The operator says so with a line that systemd ignores. An
+    /// assertion counts too, but would keep the member down if the file came late.</summary>
     private IEnumerable<HealthProblem> CheckLastingFiles()
     {
-        IEnumerable<string> declared = unit.Values("AssertPathExists", "[Unit]");
+        IEnumerable<string> declared = unit.Values("X-MadeAtBoot", "[Unit]").Concat(unit.Values("AssertPathExists", "[Unit]"));
         IEnumerable<string> needed =
         [
             .. paths, .. unit.Credentials.Select(static each => each.Path), .. ServiceUnit.FindEnvironmentFiles(unit),
@@ -158,7 +159,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         {
             Cause = $"a reboot deletes {string.Join(", ", lost)}{(removesAtStop ? ", and RemoveIPC= does so at each stop" : "")}",
             Fix = "bind a secret with `etcd secret set`, and move other files to a disk. If another unit writes them at each boot, add "
-                + $"AssertPathExists={PosixShell.Quote(lost[0])} to [Unit] with `systemctl edit {unit.Name}`",
+                + $"X-MadeAtBoot={lost[0]} to [Unit] with `systemctl edit {unit.Name}`",
         };
 
         static bool IsNamedBy(string command, string path) => command.Contains(path, StringComparison.Ordinal);

@@ -13,6 +13,9 @@ public sealed class JsonOutputTests
     /// <summary>It needs a member of Go's etcd, so <c>RehearsalTests</c> in tests/Differential parses its JSON.</summary>
     private const string Rehearse = "etcd rehearse";
 
+    /// <summary>It needs the packaged service, so <c>SecretTests</c> checks its JSON.</summary>
+    private const string Secret = "etcd secret";
+
     private static readonly Example[] s_beforeStart =
     [
         new("etcd init --name a --address $NET.1 --dir a --archive-url $URL $KEY", Changed, "\"ready\":true"),
@@ -69,7 +72,8 @@ public sealed class JsonOutputTests
     [Fact]
     public void EveryCommandOfTheManual_HasAnExampleHere()
     {
-        string[] lines = [Console, Rehearse, .. s_beforeStart.Concat(s_whileRunning).Concat(s_afterStop).Select(static each => each.Line)];
+        string[] lines =
+            [Console, Rehearse, Secret, .. s_beforeStart.Concat(s_whileRunning).Concat(s_afterStop).Select(static each => each.Line)];
         string[] commands = [.. Directory.GetFiles(Path.Combine(Golden.Root, "../../docs/reference/commands")).SelectMany(File.ReadLines)
             .Where(static line => line.StartsWith("## ", StringComparison.Ordinal)).Select(static line => line[3..])];
 

@@ -75,7 +75,8 @@ public sealed class SecretTests
     public void StoppedMember_WithoutItsDropInOrItsData_FailsTheCheckWithAFix() => Run("""
         start_tpm; bound; start_member; stop_member; rm /etc/systemd/system/etcd.service.d/key.conf
         drop_in LoadCredential=other:/etc/passwd; fails etcd check; says 'etcd secret set encryption-key -'
-        etcd secret set encryption-key - <key; etcd check
+        etcd secret set encryption-key - -w json <key >said; etcd check
+        test "$(cat said)" = '{"changed":true,"restarted":false,"ready":true,"problems":[],"warnings":[]}'
         chown etcd /var/lib/etcd; echo ETCD_DATA_DIR=/var/lib/etcd/typo >>$conf; fails etcd check; says 'this member has run'
         """);
 

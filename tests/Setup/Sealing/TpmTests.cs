@@ -31,7 +31,7 @@ public sealed class TpmTests
         cp copy /etc/etcd/left.key; thief 'could use other keys (/etc/etcd/left.key)'
         systemd-creds encrypt --with-key=host --name=encryption-key copy $cred; chmod 644 $cred
         thief "could decrypt the data .*($cred)"
-        rm $cred; while /given/etcdctl doctor >said; do sleep 0.5; done; says "$cred, a credential of its unit, is missing"
+        rm $cred; until /given/etcdctl doctor | grep "$cred, a credential of its unit, is missing"; do sleep 0.5; done
         """);
 
     [Fact]

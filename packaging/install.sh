@@ -100,8 +100,7 @@ echo "Installed in $prefix."
 # The programs open it when they first need it, so the check above does not notice.
 libraries=$(PATH=$PATH:/usr/sbin:/sbin ldconfig -p 2>/dev/null) || libraries=libssl.so.3
 case $libraries in
-  *libssl.so.3* | *libssl.so.1.1*) ;;
-  *libssl.so.4*) echo "TLS and certificates do not work with OpenSSL 4: also install OpenSSL 3, such as libssl3t64 (Debian, Ubuntu)" ;;
+  *libssl.so.[34]* | *libssl.so.1.1*) ;;
   *) echo "TLS and certificates need OpenSSL 3 or 1.1, which is missing: install libssl3 (Debian, Ubuntu) or openssl-libs (Fedora, RHEL)" ;;
 esac
 case ":$PATH:" in

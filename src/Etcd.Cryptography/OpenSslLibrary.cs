@@ -21,7 +21,7 @@ public static class OpenSslLibrary
 
     /// <summary>The message for a machine on which <see cref="IsPresent"/> is false.</summary>
     public static string Problem => HasOnlyVersion4
-        ? "this machine has only OpenSSL 4 (libssl.so.4), which .NET 10 does not support; etcd needs OpenSSL 3 or 1.1.1"
+        ? $"this machine has only OpenSSL 4 (libssl.so.4), which .NET {Environment.Version} cannot use; the packages' newer .NET can"
         : "OpenSSL (libssl) is missing on this machine, or older than 1.1.1";
 
     /// <summary>The package <c>openssl</c> may bring version 4, so this names those of version 3.</summary>

@@ -3,7 +3,7 @@ using static Setup.Machines;
 
 namespace Setup;
 
-/// <summary>Machines whose OpenSSL has a strict configuration, or a version that .NET cannot use.</summary>
+/// <summary>Machines whose OpenSSL has a strict configuration, or is version 4.</summary>
 public sealed class CryptoPolicyTests : IDisposable
 {
     private const string Flags = "--peer-cert-file m.crt --peer-key-file m.key --peer-trusted-ca-file m.crt --peer-client-cert-auth "
@@ -38,27 +38,27 @@ public sealed class CryptoPolicyTests : IDisposable
     }
 
     [Fact]
-    public async Task OnlyOpenSsl4_EachProgramNamesIt_AndAPackage()
+    public async Task OnlyOpenSsl4_SealedMembersServe_AndRejectAStranger()
     {
         RealTool.RequirePrivileges("only root can hide a library from a process");
-        // Any library can stand in for it, because no function is called.
+        string libraries = Path.GetFullPath("../../lib", RealTool.RequireFromConda("openssl", "openssl-4"));
         await File.WriteAllTextAsync(_site.PathOf("only4"), """
-            found() { /sbin/ldconfig -p | awk "/$1/ { print \$NF }"; }
-            for library in $(found 'libssl\.so\.'); do mount --bind /dev/null "$library"; done
-            ln -sf "$(found 'libm\.so\.6' | head -n 1)" libssl.so.4
-            LD_LIBRARY_PATH=$PWD exec "$@"
+            for library in $(/sbin/ldconfig -p | awk '/lib(ssl|crypto)\.so\.[13]/ { print $NF }'); do mount --bind /dev/null $library; done
+            LD_LIBRARY_PATH=$PWD/version4 exec "$@"
             """);
-        string[] commands =
-        [
-            "etcd init --name a --address $NET.1 --dir a", "etcdctl --endpoints https://$NET.1:2379 get k", "etcdctl pki check only4",
-            "etcd --listen-peer-urls http://$NET.1:2380 --listen-client-urls http://$NET.1:2379 --advertise-client-urls http://$NET.1:2379 "
-                + "--auth-token jwt,sign-method=HS256,priv-key=only4",
-        ];
-        foreach (string command in commands)
-        {
-            string said = await _site.FailAsync($"unshare -m sh only4 {command}", "only OpenSSL 4", "apt-get install libssl3t64");
-            Assert.DoesNotContain("Exception", said, StringComparison.Ordinal);
-        }
+        const string Only4 = "unshare -m sh only4";
+        await _site.RunAsync($"mkdir version4 && cp {libraries}/libssl.so.4 {libraries}/libcrypto.so.4 version4");
+        await _site.RunAsync($"{Only4} etcd init --name a --address $NET.1 --dir a --seal-keys $KEY");
+        await _site.StartAsync("a", $"{Only4} etcd --config-file a/etcd.yaml");
+        await _site.RunAsync($"{As("a", "member invite b")} | {Only4} etcd join --name b --address $NET.2 --dir b --token-file -");
+        await _site.StartAsync("b", $"{Only4} etcd --config-file b/etcd.yaml");
+        await _site.UntilVotersAsync(2);
+
+        await _site.RunAsync($". ./b/etcdctl.env && {Only4} etcdctl put k v", "OK");
+        await _site.RunAsync("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=root -keyout stranger.key -out stranger.crt");
+        await _site.FailAsync("curl -fsS --cacert a/client/ca.pem --cert stranger.crt --key stranger.key https://$NET.1:2379/version");
+        await _site.RunAsync(
+            "curl -fsS --cacert a/client/ca.pem --cert a/client/client.pem --key a/client/client-key.pem https://$NET.1:2379/version");
     }
 
     public void Dispose() => _site.Dispose();

@@ -14,7 +14,7 @@ internal sealed class NextStartMonitor(PresentStart present)
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
 
     /// <summary>Any one of these will do.</summary>
-    private static readonly string[] s_openSsl = ["libssl.so.3", "libssl.so.1.1"];
+    private static readonly string[] s_openSsl = ["libssl.so.3", "libssl.so.4", "libssl.so.1.1"];
 
     /// <summary>The member checks its key with the secrets of its start, such as a token that has ended since.</summary>
     private static readonly HealthProblem s_needsRestart = new(HealthLevel.Warning, "cannot use its encryption key until it is restarted")

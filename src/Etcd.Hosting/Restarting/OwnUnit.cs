@@ -71,7 +71,7 @@ internal sealed class OwnUnit
         {
             RecordedVerdict.PassedWithNewSecrets => new(HealthLevel.Warning, "has a new secret that it neither uses nor checks yet")
             {
-                Fix = $"restart it: systemctl restart {_name}",
+                Fix = $"run as root: {CheckCommand} && systemctl restart {_name}",
             },
             RecordedVerdict.Broken => new(
                 HealthLevel.Error, $"could not start again: `{CheckCommand}` has found that systemd cannot set up its unit")

@@ -75,7 +75,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
     }
 
     /// <summary>Leaves out the files of private recovery keys, which a member needs only once.</summary>
-    public string WithoutRecoveryKeys(string keys) => CommaBeforeScheme().Split(keys.Trim()) is var all && all.Any(IsRecoveryKey)
+    public string WithoutRecoveryKeys(string keys) => Split(keys) is var all && all.Any(IsRecoveryKey)
         ? string.Join(',', all.Where(one => !IsRecoveryKey(one)))
         : keys;
 
@@ -122,7 +122,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
             return [];
         if (!OpenSslLibrary.IsPresent)
             throw Invalid.Key($"encryption needs OpenSSL: {OpenSslLibrary.Problem}", OpenSslLibrary.Cure);
-        return [.. CommaBeforeScheme().Split(keys.Trim()).Select(ParseOne)];
+        return [.. Split(keys).Select(ParseOne)];
     }
 
     private IOperatorSource ParseOne(string text) => text[..(text.IndexOf(':', StringComparison.Ordinal) + 1)] switch

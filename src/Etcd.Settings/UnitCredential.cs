@@ -71,6 +71,9 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
         }
     }
 
+    /// <summary>Whether this machine can decrypt it, and it has that content.</summary>
+    public bool Holds(byte[] secret) => TryDecrypt()?.AsSpan().SequenceEqual(secret) == true;
+
     /// <summary>Reads the values of <c>LoadCredential=</c> or <c>LoadCredentialEncrypted=</c>.</summary>
     internal static IEnumerable<UnitCredential> Parse(IEnumerable<string> values, bool isEncrypted) =>
         from value in values

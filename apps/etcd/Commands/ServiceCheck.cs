@@ -79,5 +79,5 @@ internal static class ServiceCheck
 
     private static bool HasNewSecrets(UnitFiles unit) => unit.Credentials.Where(static each => each.IsEncrypted).Any(credential =>
         Path.Join(unit.CredentialFolder, credential.Name) is var inUse && File.Exists(inUse)
-        && credential.TryDecrypt()?.AsSpan().SequenceEqual(File.ReadAllBytes(inUse)) == false);
+        && !credential.Holds(File.ReadAllBytes(inUse)));
 }

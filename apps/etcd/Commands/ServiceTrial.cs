@@ -106,7 +106,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
 
     private static string CreateFolder()
     {
-        string folder = $"/run/etcd-check-{Environment.ProcessId}";
+        string folder = $"/run/{UnitCredential.TrialPrefix}{Environment.ProcessId}";
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
         ClusterSetup.CreateFolder(folder, isPrivate: true);

@@ -186,7 +186,7 @@ internal sealed class SecretChange(bool? usesTpm)
         string? present = setting is null ? null : _settings[setting];
         UnitCredential credential = Find(SystemdCredential.NameIn(present ?? "") ?? name);
         bool isNew = !Unit.Credentials.Contains(credential);
-        Bind(credential, secret, keepsOld: credential.TryDecrypt()?.AsSpan().SequenceEqual(secret) != true);
+        Bind(credential, secret, keepsOld: !credential.Holds(secret));
         if (setting is not null && SystemdCredential.NameIn(present ?? "") is null)
             _settings[setting] = $"%d/{credential.Name}";
         if (setting is null && isNew)

@@ -93,8 +93,7 @@ internal sealed class TpmSecrets(string? keyFile, CommandRun run)
     private void Bind(string name, byte[] plain)
     {
         UnitCredential credential = CredentialFiles.New(name);
-        bool isBound = credential.NeedsTpm() == true && credential.FindBootRegisters() is []
-            && credential.TryDecrypt()?.AsSpan().SequenceEqual(plain) == true;
+        bool isBound = credential.NeedsTpm() == true && credential.FindBootRegisters() is [] && credential.Holds(plain);
         _unsaved[credential] = isBound ? File.ReadAllBytes(credential.Path) : Encrypt(name, plain);
         ServiceCredentials.Offer(name, plain);
     }

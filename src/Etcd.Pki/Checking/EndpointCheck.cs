@@ -72,11 +72,8 @@ internal sealed class EndpointCheck(
     {
         EndPoint address = tcp.Client.RemoteEndPoint!;
         (LeafFile File, KeyFile Key)? identity = FindIdentity();
-        // An Ed25519 key goes only through a context, which takes the place of the callback below.
-        SslStreamCertificateContext? context = identity is var (file, key) && Ed25519Identity.IsFor(file.Certificate)
-            ? key.Key.CreateTlsContext(file.Certificate, [])
-            : null;
-        using X509Certificate2? own = context is null ? identity?.Key.Key.Attach(identity.Value.File.Certificate) : null;
+        SslStreamCertificateContext? context =
+            identity is var (file, key) ? key.Key.CreateTlsContext(file.Certificate, [.. file.Intermediates]) : null;
         var shown = new List<byte[]>();
         bool isClientAsked = false;
         await using var tls = new SslStream(tcp.GetStream());
@@ -89,14 +86,14 @@ internal sealed class EndpointCheck(
                 ClientCertificateContext = context,
                 // Accepts anything on purpose: what the server shows is judged below, with a sentence for each fault.
                 RemoteCertificateValidationCallback = (_, certificate, chain, _) => Collect(shown, certificate, chain),
-                // Called once before anything is said, without a remote certificate, and again when the server asks for ours.
+                // Without a context, it is called before the handshake, and again when the server asks for a certificate.
                 LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
                 {
                     isClientAsked |= remote is not null;
-                    return remote is null ? null! : own!;
+                    return null!;
                 },
             };
-            WeakIdentity.Allow(options, identity is { } pair ? [pair.File.Certificate] : []);
+            WeakIdentity.Allow(options, identity is { } pair ? [pair.File.Certificate, .. pair.File.Intermediates] : []);
             await tls.AuthenticateAsClientAsync(options, limit);
         }
         catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)

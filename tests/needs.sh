@@ -21,6 +21,7 @@ ensure_peer() {
     openssl-3.5) ensure_from_debian trixie "$1" openssl libssl3t64 libc6 zlib1g libzstd1 libsqlite3-0 ;;
     openssl-fips) ensure_from_debian trixie "$1" openssl-provider-fips ;;
     openssl-1.1) ensure_from_debian bullseye "$1" libssl1.1 ;;
+    openssl-pq) ensure_from_conda "$1" 3.5.9 openssl openssl ;;
     openssl-4) ensure_from_conda "$1" 4.0.1 openssl openssl ;;
     glibc-2.28) ensure_from_conda "$1" 2.28 "$(uname -m)-conda-linux-gnu/sysroot" "sysroot_linux-$(uname -m | sed s/x86_//)" ;;
     trixie-consumers) ensure_from_debian trixie "$1" patroni python3-etcd3gw vip-manager2 ;;

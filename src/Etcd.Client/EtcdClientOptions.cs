@@ -44,8 +44,8 @@ public sealed record EtcdClientOptions
     /// <exception cref="System.Security.Cryptography.CryptographicException">A file has no certificate or key, or they do not match.</exception>
     public EtcdClientOptions UseTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null)
     {
-        TlsFiles = new TlsFiles(authorityFile, certificateFile, keyFile, KeyPasswordFile);
-        _tls = TlsFiles.Settings;
+        var files = new TlsFiles(authorityFile, certificateFile, keyFile, KeyPasswordFile);
+        (_tls, TlsRefresh) = (files.Settings, (files.Settings, files.Refresh));
         return this;
     }
 
@@ -58,8 +58,8 @@ public sealed record EtcdClientOptions
     /// tried.</summary>
     public string? KeyPasswordFile { get; init; }
 
-    /// <summary>Where <see cref="Tls"/> came from, unless it was replaced later.</summary>
-    internal TlsFiles? TlsFiles { get; private set; }
+    /// <summary>Gives each new connection the present certificate, unless <see cref="Tls"/> has been replaced by other settings.</summary>
+    internal (SslClientAuthenticationOptions Settings, Action<SslClientAuthenticationOptions> Run)? TlsRefresh { get; set; }
 
     /// <summary>User name and password. The client gets a token with them, and a new one when the server no longer accepts it.</summary>
     public EtcdCredentials? Credentials { get; init; }

@@ -19,6 +19,10 @@ public static class OpenSslLibrary
 
     private static readonly Lazy<int> s_securityLevel = new(ReadSecurityLevel);
 
+    private static readonly Lazy<bool> s_acceptsLongChains = new(WatchNewContexts);
+
+    private static nint s_controlContext;
+
     /// <summary>The message for a machine on which <see cref="IsPresent"/> is false.</summary>
     public static string Problem => HasOnlyVersion4
         ? $"this machine has only OpenSSL 4 (libssl.so.4), which .NET {Environment.Version} cannot use; the packages' newer .NET can"
@@ -50,6 +54,9 @@ public static class OpenSslLibrary
     /// <summary>Whether the functions of <see cref="Crypto"/> can be called. Ask before the first call.</summary>
     internal static bool HasCrypto => s_hasCrypto.Value;
 
+    /// <summary>Lets all later TLS of this process read a chain of 256 KiB, as Go does. OpenSSL's own limit is 100 KiB.</summary>
+    public static void AcceptLongChains() => _ = s_acceptsLongChains.Value;
+
     /// <returns>The address of a function of <see cref="Crypto3"/>; 0 if either is missing.</returns>
     internal static nint FindFunction(string name) =>
         HasCrypto3 && NativeLibrary.TryGetExport(s_crypto3.Value, name, out nint address) ? address : 0;
@@ -73,6 +80,25 @@ public static class OpenSslLibrary
         int level = ((delegate* unmanaged<nint, int>)NativeLibrary.GetExport(library, "SSL_CTX_get_security_level"))(context);
         ((delegate* unmanaged<nint, void>)NativeLibrary.GetExport(library, "SSL_CTX_free"))(context);
         return level;
+    }
+
+    /// <summary>The framework has no setting for that limit, but OpenSSL reports each new context to those who keep data in one.</summary>
+    private static unsafe bool WatchNewContexts()
+    {
+        const int ContextClass = 1; // CRYPTO_EX_INDEX_SSL_CTX
+        if (!TryLoad("libssl", out nint ssl) || !TryLoad("libcrypto", out nint crypto))
+            return false;
+        s_controlContext = NativeLibrary.GetExport(ssl, "SSL_CTX_ctrl");
+        var register = (delegate* unmanaged<int, nint, nint, void*, nint, nint, int>)NativeLibrary.GetExport(crypto, "CRYPTO_get_ex_new_index");
+        return register(ContextClass, 0, 0, (delegate* unmanaged<nint, void>)&RaiseChainLimit, 0, 0) >= 0;
+    }
+
+    /// <summary>OpenSSL passes five more arguments, which C lets a function ignore.</summary>
+    [UnmanagedCallersOnly]
+    private static unsafe void RaiseChainLimit(nint context)
+    {
+        const int SetMaxCertList = 51, GosLimit = 256 << 10;
+        ((delegate* unmanaged<nint, int, nint, nint, nint>)s_controlContext)(context, SetMaxCertList, GosLimit, 0);
     }
 
     private static bool LoadCrypto()

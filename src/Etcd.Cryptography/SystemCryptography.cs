@@ -35,6 +35,9 @@ public sealed record SystemCryptography(string Name)
 
     public TlsKeyStorage KeyStorage { get; private init; }
 
+    /// <summary>Schannel takes only the first certificate, and builds the rest of the chain from the system's stores.</summary>
+    public bool SendsChainAsGiven => KeyStorage != TlsKeyStorage.KeyStore;
+
     /// <summary>The reason to give where <see cref="Ed25519Key.IsSupported"/> is false.</summary>
     public string Ed25519Problem => UsesOpenSsl
         ? "Ed25519 needs Linux with OpenSSL 1.1.1 or later, and a FIPS mode may forbid it"

@@ -23,8 +23,8 @@ public sealed class TlsPolicy : IDisposable
 {
     private readonly TlsVersions _versions;
     private readonly IReadOnlyList<CipherSuiteName> _suites;
-    private readonly WatchedFiles<Identity>? _identity;
-    private readonly WatchedFiles<Identity>? _dialIdentity;
+    private readonly WatchedFiles<KeyPair>? _identity;
+    private readonly WatchedFiles<KeyPair>? _dialIdentity;
     private readonly WatchedFiles<AuthorityBundle>? _authorities;
     private readonly WatchedFiles<RevocationList>? _revoked;
     private readonly CertificateVerifier _verifier;
@@ -40,6 +40,8 @@ public sealed class TlsPolicy : IDisposable
         if (needsLibrary && !OpenSslLibrary.IsPresent)
             throw new TlsConfigException($"tls: {OpenSslLibrary.Problem}", OpenSslLibrary.Cure);
         HomeFolder.Ensure();
+        if (needsLibrary)
+            OpenSslLibrary.AcceptLongChains();
         _versions = TlsVersions.Parse(settings.MinVersion, settings.MaxVersion);
         _suites = CipherSuiteNames.Parse(settings.CipherSuites, _versions, log);
         if (_suites.Count == 0 && _versions.Maximum == TlsVersion.Tls13)
@@ -64,7 +66,7 @@ public sealed class TlsPolicy : IDisposable
         _verifier = new CertificateVerifier(settings, _authorities, _revoked, clock);
         _refusals = new HandshakeLog(log, clock);
         CallerTable = new CallerTable(clock);
-        (_identity, _dialIdentity) = ReadIdentities(settings, log, clock);
+        (_identity, _dialIdentity) = ReadIdentities(settings, _versions, log, clock);
         if (_identity is not null)
             _handshake = NewHandshake(engine, log);
     }
@@ -82,8 +84,18 @@ public sealed class TlsPolicy : IDisposable
     public TlsConfigException? TrustFailure =>
         _authorities?.Current.Failure ?? (Settings.DemandsClientCertificate ? _revoked?.Current.Failure : null);
 
+    /// <summary>Why the other side may not get the certificates that follow our own in its file; null if it does, or there are none.</summary>
+    public TlsConfigException? ChainProblem => Settings.Platform.SendsChainAsGiven || Intermediates.FirstOrDefault().Flag is not { } flag
+        ? null
+        : new TlsConfigException(
+            $"{Settings.Platform.Name} builds the chain of {flag} anew, and sends only the intermediates that it finds fitting",
+            "if callers report an unknown authority, add the intermediates to the CA file of the other side, or run the member on Linux");
+
     /// <summary>Identifies the files with which this side dials. Two values are equal if no file has changed between them.</summary>
     public object FilesVersion => (_dialIdentity?.Current, _authorities?.Current, _revoked?.Current);
+
+    /// <summary>The certificate with which this side dials; null if it has none.</summary>
+    public X509Certificate2? DialCertificate => _dialIdentity?.Current.Certificate;
 
     internal CallerTable CallerTable { get; }
 
@@ -189,19 +201,12 @@ public sealed class TlsPolicy : IDisposable
     /// <returns>For one handshake: take new ones for the next, as the files may have changed.</returns>
     public SslClientAuthenticationOptions ClientOptions(string host) => ClientOptions(host, static _ => { });
 
-    /// <summary>Options that may be kept: certificate and rules are asked for anew at each handshake.</summary>
-    /// <remarks>A server that is refused makes the handshake throw an <see cref="AuthenticationException"/> with etcd's text. The framework
-    /// takes an Ed25519 key or intermediates only up front, so such a certificate stays as it is now; <see cref="DialAsync"/> has no such
-    /// limit.</remarks>
+    /// <summary>Options for any host, which may be kept. They have our certificate as it is now, until <see cref="Refresh"/>.</summary>
+    /// <remarks>A server that is refused makes the handshake throw an <see cref="AuthenticationException"/> with etcd's text.</remarks>
     public SslClientAuthenticationOptions ClientOptions()
     {
         SslClientAuthenticationOptions options = ClientOptions("");
         options.TargetHost = Settings.ServerName.Length > 0 ? Settings.ServerName : null;
-        if (_dialIdentity is not null && !NeedsContext(_dialIdentity.Current))
-        {
-            options.ClientCertificateContext = null;
-            options.LocalCertificateSelectionCallback = (_, _, _, _, _) => _dialIdentity.Current.Context.TargetCertificate;
-        }
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, _) =>
         {
             string expected = Settings.ServerName.Length > 0 ? Settings.ServerName : ((SslStream)sender).TargetHostName;
@@ -209,6 +214,13 @@ public sealed class TlsPolicy : IDisposable
             return JudgeServer(certificate, chain, expected) is { } refusal ? throw Refused(refusal, cause: null) : true;
         };
         return options;
+    }
+
+    /// <summary>Before a handshake: gives kept options our certificate as it is now.</summary>
+    public void Refresh(SslClientAuthenticationOptions options)
+    {
+        options.ClientCertificateContext = _dialIdentity?.Current.Context;
+        WeakIdentity.Allow(options);
     }
 
     /// <summary>Shakes hands with a dialled server; for the <c>ConnectCallback</c> of a <see cref="SocketsHttpHandler"/>, whose own TLS keeps
@@ -257,16 +269,9 @@ public sealed class TlsPolicy : IDisposable
             // Without this, .NET would build a chain of its own and look on the network for what is missing.
             CertificateChainPolicy = ServerCertificateCheck.NoLookups,
         };
-        Identity? own = _dialIdentity?.Current;
-        options.ClientCertificateContext = own?.Context;
-        WeakIdentity.Allow(options, own?.Intermediates.Prepend(own.Certificate) ?? []);
+        Refresh(options);
         return options;
     }
-
-    /// <summary>Intermediates need not be sent if the issuer is among the trusted CAs, which the other side is taken to have too.</summary>
-    private bool NeedsContext(Identity own) => Ed25519Identity.IsFor(own.Certificate) || (own.Intermediates.Count > 0
-        && !(_authorities?.Current.Certificates ?? []).Any(ca =>
-            ca.SubjectName.RawData.AsSpan().SequenceEqual(own.Certificate.IssuerName.RawData)));
 
     private TlsRefusal? JudgeServer(X509Certificate? certificate, X509Chain? chain, string host)
     {
@@ -296,7 +301,8 @@ public sealed class TlsPolicy : IDisposable
         }
     }
 
-    private static (WatchedFiles<Identity>? Own, WatchedFiles<Identity>? Dial) ReadIdentities(TlsSettings settings, Logger log, TimeProvider clock)
+    private static (WatchedFiles<KeyPair>? Own, WatchedFiles<KeyPair>? Dial) ReadIdentities(
+        TlsSettings settings, TlsVersions versions, Logger log, TimeProvider clock)
     {
         NamedFile cert = new(settings.CertFile, settings.Flag("cert-file")), key = new(settings.KeyFile, settings.Flag("key-file"));
         if ((cert.Path.Length == 0) != (key.Path.Length == 0))
@@ -311,12 +317,15 @@ public sealed class TlsPolicy : IDisposable
         bool hasDialPair = dialCert.Path.Length > 0;
         bool dialsWithOwn = settings.Side == TlsSide.Peer && settings.DemandsClientCertificate && !settings.IsSelfSigned && !hasDialPair;
         OwnUse use = OwnUse.Serve | (dialsWithOwn ? OwnUse.Dial : OwnUse.None);
-        WatchedFiles<Identity>? own = cert.Path.Length == 0 ? null : WatchPair(cert, key, use, settings.Generated);
+        WatchedFiles<KeyPair>? own = cert.Path.Length == 0 ? null : WatchPair(cert, key, use, settings.Generated);
         return (own, hasDialPair ? WatchPair(dialCert, dialKey, OwnUse.Dial, generated: null) : own);
 
-        WatchedFiles<Identity> WatchPair(NamedFile certFile, NamedFile keyFile, OwnUse usedFor, SelfSignedFiles? generated) =>
+        WatchedFiles<KeyPair> WatchPair(NamedFile certFile, NamedFile keyFile, OwnUse usedFor, SelfSignedFiles? generated) =>
             new("certificate", [certFile.Path, keyFile.Path],
-                new IdentityReader(certFile, keyFile, usedFor, clock, log, settings.KeyProtection).Read, log)
+                new IdentityReader(certFile, keyFile, usedFor, clock, log, settings.KeyProtection)
+                {
+                    AllowsTls13 = versions.Maximum == TlsVersion.Tls13,
+                }.Read, log)
             {
                 Prepare = generated is null ? null : generated.KeepValid,
             };

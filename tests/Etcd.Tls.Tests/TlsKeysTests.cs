@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Verification;
 
@@ -30,9 +31,10 @@ public sealed class TlsKeysTests : IDisposable
         TestPair pair = middle.Issue();
         X509Certificate2 rsaRoot = maker.Root("root of RSA");
         string chain = (File.ReadAllText(pair.Cert) + middle.CaPem).ReplaceLineEndings("\r\n");
-        SslStreamCertificateContext ecdsa = OwnCertificate.FromPem(chain, File.ReadAllText(pair.Key).ReplaceLineEndings("\r\n"), _keys);
-        SslStreamCertificateContext rsa =
-            OwnCertificate.FromPem(maker.Make(new Traits(), rsaRoot).ExportCertificatePem(), maker.LeafKeyPem, _keys);
+        SslStreamCertificateContext Read(string certificates, string key) =>
+            KeyPair.Read(new("", "", certificates), new("", "", key), KeyProtection.None, _keys).Context;
+        SslStreamCertificateContext ecdsa = Read(chain, File.ReadAllText(pair.Key).ReplaceLineEndings("\r\n"));
+        SslStreamCertificateContext rsa = Read(maker.Make(new Traits(), rsaRoot).ExportCertificatePem(), maker.LeafKeyPem);
         RemoteCertificateValidationCallback check =
             ServerCertificateCheck.By(new CertificatePool([rsaRoot, X509Certificate2.CreateFromPem(_pki.CaPem)]));
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -14,13 +14,22 @@ public sealed class ConnectionTests
         Assert.DoesNotContain(
             Repository.Sources("src").Concat(Repository.Sources("apps")), path => Has(path, setUp) && !Has(path, needed));
 
-    /// <summary>Any other key works on Linux and fails on Windows. Ed25519 is for Linux only.</summary>
+    /// <summary>Any other key works on Linux and fails on Windows.</summary>
     [Fact]
     public void Source_ThatGivesACertificateItsKey_UsesTlsKeys() =>
         Assert.DoesNotContain(
             Repository.Sources("src").Concat(Repository.Sources("apps")),
             static path => Has(path, @"CopyWithPrivateKey|CreateFrom(EncryptedPem|PemFile|Pem\(\w+,)|SslStreamCertificateContext\.Create")
-                && !Has(path, "TlsKeys|class Ed25519Identity"));
+                && !Has(path, "TlsKeys"));
+
+    /// <summary>.NET's readers differ from Go's, and it builds its own chain for a certificate that it is given directly.</summary>
+    [Theory]
+    [InlineData(@"GetNameInfo\(|ImportFromPemFile|LoadCertificateFromFile|CreateFromPemFile|CreateFromEncryptedPem|\bServerCertificate =")]
+    [InlineData(@"[cC]ertificates\.ImportFromPem|ClientCertificates = \[|SslStreamCertificateContext\.Create")]
+    public void Source_OutsideCryptography_HasNoWayOfItsOwnForCertificates(string way) =>
+        Assert.DoesNotContain(
+            Repository.Sources("src").Concat(Repository.Sources("apps")),
+            path => Has(path, way) && !path.Contains("Etcd.Cryptography", StringComparison.Ordinal));
 
     private static bool Has(string path, string pattern) =>
         Regex.IsMatch(File.ReadAllText(path), pattern, RegexOptions.None, TimeSpan.FromSeconds(10));

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
@@ -88,10 +89,12 @@ internal sealed class ServeCommand : ICfsslCommand
 
     private static HttpsConnectionAdapterOptions CreateHttps(CfsslOptions options)
     {
+        SslStreamCertificateContext own = SignerFactory.ReadPair("-tls", options.TlsCertificate, options.TlsKey);
         var https = new HttpsConnectionAdapterOptions
         {
-            ServerCertificate = SignerFactory.ReadPair(options.TlsCertificate, options.TlsKey),
-            ServerCertificateChain = [.. CertificateReader.ReadAll(InputFile.ReadText(options.TlsCertificate)).Skip(1)],
+            // Kestrel demands a certificate or a selector, and would build a chain of its own for either.
+            ServerCertificateSelector = (_, _) => own.TargetCertificate,
+            OnAuthenticate = (_, tls) => (tls.ServerCertificateSelectionCallback, tls.ServerCertificateContext) = (null, own),
             SslProtocols = ParseMinimum(options.MinTlsVersion),
         };
         if (options.MutualTlsCa.Length == 0)

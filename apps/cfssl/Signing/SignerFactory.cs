@@ -1,4 +1,7 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -48,21 +51,28 @@ internal static class SignerFactory
     {
         X509Certificate2Collection? authorities = options.TlsRemoteCa.Length == 0 ? null
             : [.. CertificateReader.ReadAll(InputFile.ReadText(options.TlsRemoteCa))];
-        X509Certificate2? client = null;
-        if (options.MutualTlsClientCertificate.Length > 0 && options.MutualTlsClientKey.Length > 0)
-            client = ReadPair(options.MutualTlsClientCertificate, options.MutualTlsClientKey);
-        return new RemoteTls(authorities, client);
+        bool hasPair = options.MutualTlsClientCertificate.Length > 0 && options.MutualTlsClientKey.Length > 0;
+        return new RemoteTls(authorities, ClientCertificate: null)
+        {
+            ClientChain = hasPair ? ReadPair("-mutual-tls-client", options.MutualTlsClientCertificate, options.MutualTlsClientKey) : null,
+        };
     }
 
-    /// <summary>A certificate (the first of its file) with its private key.</summary>
+    /// <summary>The certificates of a file, with the private key of the first.</summary>
+    /// <param name="flags">What the names of the two flags begin with.</param>
     /// <exception cref="PkiException">A file is missing or wrong, or the two do not belong together.</exception>
-    public static X509Certificate2 ReadPair(string certificatePath, string keyPath)
+    public static SslStreamCertificateContext ReadPair(string flags, string certificatePath, string keyPath)
     {
-        using X509Certificate2 certificate = CertificateReader.ReadAll(InputFile.ReadText(certificatePath))[0];
-        using PrivateKey key = PrivateKeyReader.Read(InputFile.ReadText(keyPath));
-        return key.Matches(certificate.PublicKey)
-            ? key.Attach(certificate)
-            : throw new PkiException("tls: private key does not match public key", $"{keyPath} is not the key of {certificatePath}");
+        try
+        {
+            return KeyPair.Read(
+                new($"{flags}-cert", certificatePath, InputFile.ReadText(certificatePath)),
+                new($"{flags}-key", keyPath, InputFile.ReadText(keyPath)), KeyProtection.None).Context;
+        }
+        catch (UnusableFileException unusable)
+        {
+            throw new PkiException(unusable.Error, unusable.Cause);
+        }
     }
 
     // Compat: the original signs with an expired CA without a word, and so do we, with one.

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using Etcd.Client;
 using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
@@ -126,7 +127,8 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         PairPath root = folder.Layout.Client;
         string key = folder.OpenFiles().ReadSecretText(File.Exists(root.SealedKey) ? root.SealedKey : root.Key);
         SslClientAuthenticationOptions tls = options.WithTls(folder.Layout.ClientTrustFile).Tls!;
-        tls.ClientCertificateContext = OwnCertificate.FromPem(InputFile.ReadText(root.Certificate), key);
+        tls.ClientCertificateContext = KeyPair.Read(
+            new("--cert", root.Certificate, InputFile.ReadText(root.Certificate)), new("--key", root.Key, key), KeyProtection.None).Context;
         return options with { Tls = WeakIdentity.Allow(tls) };
     }
 

@@ -1,15 +1,10 @@
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Globals;
@@ -50,89 +45,39 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         if (!OpenSslLibrary.IsPresent)
             throw Invocation.BadArguments($"tls: {OpenSslLibrary.Problem}; {OpenSslLibrary.Cure}");
         HomeFolder.Ensure();
+        OpenSslLibrary.AcceptLongChains();
         var options = new SslClientAuthenticationOptions
         {
             CertificateChainPolicy = ServerCertificateCheck.NoLookups,
         };
         if (ServerName.Length > 0)
             options.TargetHost = ServerName;
-        if (Cert.Length > 0)
-            options.ClientCertificateContext = LoadOwn();
-        WeakIdentity.Allow(options);
-        CertificatePool? trusted = CaCert.Length > 0 ? new CertificatePool(ReadAll(CaCert)) : null;
-        options.RemoteCertificateValidationCallback = SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
-        return options;
-    }
-
-    private SslStreamCertificateContext LoadOwn()
-    {
-        string certificate = ReadText(Cert);
-        string key = ReadKey();
-        CheckPair(certificate, key);
         try
         {
-            return OwnCertificate.FromPem(certificate, key);
+            if (Cert.Length > 0)
+                options.ClientCertificateContext = KeyPair.Read(Read("--cert", Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
+            CertificatePool? trusted = CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read("--cacert", CaCert))) : null;
+            options.RemoteCertificateValidationCallback =
+                SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
+            return WeakIdentity.Allow(options);
         }
-        catch (Exception problem) when (problem is CryptographicException or ArgumentException)
+        catch (UnusableFileException unusable)
         {
-            throw Invocation.BadArguments($"tls: {problem.Message} (cert {Cert}, key {Key})");
+            throw Invocation.BadArguments(unusable.Message);
         }
     }
 
-    private string ReadKey()
-    {
-        if (Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed")))
-        {
-            throw Invocation.BadArguments(
-                $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "
-                + "start it, or run this on another member's machine");
-        }
-        try
-        {
-            return new KeyProtection(KeyPasswordFile).Decrypt(ReadText(Key), Key);
-        }
-        catch (CryptographicException locked)
-        {
-            throw Invocation.BadArguments($"tls: failed to parse private key: {Key} {locked.Message}");
-        }
-    }
+    private PemFile ReadKey() => Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed"))
+        ? throw Invocation.BadArguments(
+            $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "
+            + "start it, or run this on another member's machine")
+        : Read("--key", Key);
 
-    private static void CheckPair(string certificate, string key)
+    private static PemFile Read(string flag, string file)
     {
         try
         {
-            using PrivateKey own = PrivateKeyReader.Read(key);
-            using X509Certificate2 leaf = CertificateReader.ReadAll(certificate)[0];
-            if (!own.Matches(leaf.PublicKey))
-                throw Invocation.BadArguments("tls: private key does not match public key");
-        }
-        catch (PkiException)
-        {
-            // Either a kind of key that only .NET reads, or a broken file. .NET reports that below.
-        }
-    }
-
-    private static X509Certificate2Collection ReadAll(string file)
-    {
-        X509Certificate2Collection certificates = [];
-        try
-        {
-            certificates.ImportFromPem(ReadText(file));
-        }
-        catch (CryptographicException problem)
-        {
-            throw Invocation.BadArguments($"x509: {file}: {problem.Message}");
-        }
-        if (certificates.Count == 0)
-            throw Invocation.BadArguments($"x509: {file}: the file has no certificate; --cacert needs one in PEM format (-----BEGIN CERTIFICATE-----)");
-        return certificates;
-    }
-
-    private static string ReadText(string file)
-    {
-        try
-        {
-            return TextFile.DecodePem(File.ReadAllBytes(file));
+            return PemFile.OfClient(flag, file, TextFile.DecodePem(File.ReadAllBytes(file)));
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -8,37 +8,28 @@ internal sealed class SigningKey : IDisposable
 {
     private const string Label = "PRIVATE KEY";
 
-    private readonly Ed25519Key _key;
+    private readonly OpenSslKey _key;
 
-    private SigningKey(ReadOnlySpan<byte> seed)
-    {
-        _key = Ed25519Key.FromPrivate(seed);
-        PublicKey = Convert.ToHexStringLower(_key.ExportPublic());
-    }
+    private SigningKey(OpenSslKey key) => (_key, PublicKey) = (key, Convert.ToHexStringLower(Ed25519Key.PublicBytesOf(key)));
 
     /// <summary>In hex.</summary>
     public string PublicKey { get; }
 
-    /// <summary>What precedes the seed in PKCS #8 (RFC 8410).</summary>
-    private static ReadOnlySpan<byte> DerHead => [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
-
     /// <summary>Keeps a signature from being valid for anything else that the same key signs.</summary>
     private static ReadOnlySpan<byte> Context => "etcd audit checkpoint\n"u8;
 
-    public static string NewPem() => PemEncoding.WriteString(Label, [.. DerHead, .. SecureRandom.GetBytes(Ed25519Key.KeyBytes)]) + "\n";
+    public static string NewPem()
+    {
+        using var key = OpenSslKey.Generate(OpenSslAlgorithm.Ed25519);
+        return PemEncoding.WriteString(Label, key.ExportPkcs8PrivateKey()) + "\n";
+    }
 
     /// <returns>Null if the text holds no such key.</returns>
-    public static SigningKey? FromPem(string pem)
-    {
-        byte[] der = PemEncoding.TryFind(pem, out PemFields fields) ? Convert.FromBase64String(pem[fields.Base64Data]) : [];
-        return der.Length == DerHead.Length + Ed25519Key.KeyBytes && der.AsSpan().StartsWith(DerHead)
-            ? new SigningKey(der.AsSpan(DerHead.Length))
-            : null;
-    }
+    public static SigningKey? FromPem(string pem) => Ed25519Key.FindPrivate(pem) is { } key ? new SigningKey(key) : null;
 
     public static bool Verify(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> signed, ReadOnlySpan<byte> signature)
     {
-        using var key = Ed25519Key.FromPublic(publicKey);
+        using OpenSslKey key = Ed25519Key.FromPublic(publicKey);
         return key.Verify([.. Context, .. signed], signature);
     }
 

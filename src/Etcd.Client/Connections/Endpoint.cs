@@ -55,7 +55,7 @@ internal sealed class Endpoint : IDisposable
     public GrpcChannel NewChannel() => new(_address.Target, new GrpcChannelOptions
     {
         Tls = TlsFor(_address, _options.Tls),
-        RefreshTls = _options.TlsFiles is { } files && ReferenceEquals(files.Settings, _options.Tls) ? files.Refresh : null,
+        RefreshTls = _options.TlsRefresh is var (settings, refresh) && ReferenceEquals(settings, _options.Tls) ? refresh : null,
         Proxy = _options.Proxy,
         ConnectTimeout = _options.DialTimeout,
         WaitsForServer = _options.Endpoints.Count > 1,

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Client.Connections;
 
@@ -56,6 +57,7 @@ internal sealed class TlsFiles
                 // They are being replaced. What was read last may still do, and the next connection looks again.
             }
             settings.ClientCertificateContext = _current.ClientCertificateContext;
+            WeakIdentity.Allow(settings);
         }
     }
 

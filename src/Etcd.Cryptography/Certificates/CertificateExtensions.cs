@@ -1,24 +1,6 @@
 using System.Formats.Asn1;
-using System.Net;
-using System.Text;
 
 namespace Etcd.Cryptography.Certificates;
-
-/// <summary>One alternative name of a certificate, undecoded.</summary>
-/// <param name="Kind">The tag of GeneralName (RFC 5280 §4.2.1.6).</param>
-internal readonly record struct AlternativeName(int Kind, ReadOnlyMemory<byte> Value)
-{
-    public const int Mail = 1, Dns = 2, Subject = 4, Uri = 6, Address = 7;
-
-    public string Text => Encoding.ASCII.GetString(Value.Span);
-
-    /// <summary>For <see cref="Address"/>.</summary>
-    public IPAddress ToAddress()
-    {
-        var address = new IPAddress(Value.Span);
-        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-    }
-}
 
 /// <summary>What the extensions of a certificate say, read by Go's rules.</summary>
 internal sealed class CertificateExtensions
@@ -94,8 +76,8 @@ internal sealed class CertificateExtensions
                 byte[] bits = reader.ReadBitString(out _);
                 AllowsSigning = !bits.AsSpan().ContainsAnyExcept((byte)0) || (bits[0] & 0x04) != 0;
                 return true;
-            case "2.5.29.17":
-                (AlternativeNames, AlternativeNamesDer) = (ReadNames(reader.ReadSequence()), value);
+            case AlternativeName.Oid:
+                (AlternativeNames, AlternativeNamesDer) = (AlternativeName.ReadAll(value), value);
                 return AlternativeNames.Any(static name => name.Kind is AlternativeName.Mail or AlternativeName.Dns or AlternativeName.Uri or AlternativeName.Address);
             case "2.5.29.19":
                 AsnReader constraints = reader.ReadSequence();
@@ -147,23 +129,5 @@ internal sealed class CertificateExtensions
         while (list.HasData)
             usages.Add(list.ReadObjectIdentifier());
         return usages;
-    }
-
-    private static List<AlternativeName> ReadNames(AsnReader list)
-    {
-        var names = new List<AlternativeName>();
-        while (list.HasData)
-        {
-            int kind = list.PeekTag().TagValue;
-            ReadOnlyMemory<byte> encoded = list.ReadEncodedValue();
-            AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
-            var name = new AlternativeName(kind, encoded.Slice(offset, length));
-            if (kind == AlternativeName.Address && length is not (4 or 16))
-                throw RefusedCertificateException.Malformed($"cannot parse IP address of length {length}");
-            if (kind is AlternativeName.Mail or AlternativeName.Dns or AlternativeName.Uri && !Ascii.IsValid(name.Value.Span))
-                throw RefusedCertificateException.Malformed("SAN dNSName is malformed");
-            names.Add(name);
-        }
-        return names;
     }
 }

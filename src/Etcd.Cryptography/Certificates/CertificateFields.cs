@@ -102,8 +102,8 @@ internal sealed class CertificateFields
 
     private static ReadOnlyMemory<byte> ReadName(AsnReader tbs)
     {
-        ReadOnlyMemory<byte> name = tbs.PeekEncodedValue();
-        DistinguishedNames.Check(tbs.ReadSequence());
+        ReadOnlyMemory<byte> name = tbs.ReadEncodedValue();
+        DistinguishedNames.Check(name);
         return name;
     }
 

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
@@ -38,19 +37,10 @@ public sealed class CertificatePool
         .Max(static issuer => (DateTime?)issuer.NotAfter);
 
     /// <summary>Reads the certificates of PEM texts. As in Go, other blocks and damaged ones are skipped.</summary>
-    public static CertificatePool FromPem(IEnumerable<string> texts)
-    {
-        HashSet<string> blocks = new(StringComparer.Ordinal);
-        foreach (string text in texts)
-        {
-            for (ReadOnlySpan<char> rest = text; PemEncoding.TryFind(rest, out PemFields fields); rest = rest[fields.Location.End..])
-            {
-                if (rest[fields.Label] is "CERTIFICATE")
-                    blocks.Add(rest[fields.Base64Data].ToString());
-            }
-        }
-        return new(blocks.Select(static block => new ReadOnlyMemory<byte>(Convert.FromBase64String(block))));
-    }
+    public static CertificatePool FromPem(IEnumerable<string> texts) => new(texts
+        .SelectMany(static text => PemItem.ReadAll(PemItem.Tidy(text)))
+        .Where(static block => block.Label == "CERTIFICATE")
+        .Select(static block => new ReadOnlyMemory<byte>(block.Bytes)));
 
     internal bool Contains(CertificateFields certificate) =>
         _bySubject.TryGetValue(KeyOf(certificate.Subject), out List<CertificateFields>? namesakes) && namesakes.Any(own => own.Der.Span.SequenceEqual(certificate.Der.Span));

@@ -1,59 +1,87 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>Whether one certificate's key signed another certificate, and if not, why, in Go's words.</summary>
-internal static class CertificateSignatures
+/// <summary>Verifies the signatures of certificates and requests, and says in Go's words why one does not count.</summary>
+public static class CertificateSignatures
 {
-    private const string RsaKey = "1.2.840.113549.1.1.1", EcKey = "1.2.840.10045.2.1", Ed25519 = "1.3.101.112", Pss = "1.2.840.113549.1.1.10";
+    private const string RsaKey = "1.2.840.113549.1.1.1", EcKey = "1.2.840.10045.2.1", Pss = "1.2.840.113549.1.1.10";
 
     /// <summary>Go refuses signatures made with shorter RSA keys.</summary>
     private const int FewestRsaBits = 1024;
 
     private const string Unsupported = "x509: cannot verify signature: algorithm unimplemented";
 
-    /// <returns>Null if it did.</returns>
-    public static string? Problem(CertificateFields certificate, CertificateFields authority)
+    /// <summary>Whether a key has made the signature, also with SHA-1. It does not ask whether the key may sign.</summary>
+    /// <param name="signed">A certificate or a signing request, which have the same outer form.</param>
+    /// <param name="publicKey">SubjectPublicKeyInfo.</param>
+    /// <exception cref="UnsupportedKeyException">This machine lacks the algorithm. False would report a good signature as forged.</exception>
+    public static bool IsSignedBy(ReadOnlyMemory<byte> signed, ReadOnlyMemory<byte> publicKey)
+    {
+        try
+        {
+            AsnReader parts = new AsnReader(signed, AsnEncodingRules.BER).ReadSequence();
+            return Verify(parts.ReadEncodedValue().Span, parts.ReadEncodedValue(), parts.ReadBitString(out _), publicKey) is null;
+        }
+        catch (AsnContentException)
+        {
+            return false;
+        }
+    }
+
+    /// <returns>Null if the authority may sign, and has signed the certificate with a sound algorithm.</returns>
+    internal static string? Problem(CertificateFields certificate, CertificateFields authority)
     {
         bool maySign = authority.Extensions.IsAuthority ?? authority.Version < 3;
         if (!maySign || !authority.Extensions.AllowsSigning)
             return "x509: invalid signature: parent certificate cannot sign this kind of certificate";
-        AsnReader identifier = new AsnReader(certificate.SignatureAlgorithm, AsnEncodingRules.DER).ReadSequence();
-        string algorithm = identifier.ReadObjectIdentifier();
-        if (Insecure(algorithm) is { } insecure)
+        if (Insecure(Open(certificate.SignatureAlgorithm).ReadObjectIdentifier()) is { } insecure)
             return "x509: cannot verify signature: insecure algorithm " + insecure;
-        HashAlgorithmName? hash = algorithm == Pss ? PssHash(identifier) : HashOf(algorithm);
         try
         {
-            return KeyKind(authority) switch
+            return Verify(certificate.SignedPart.Span, certificate.SignatureAlgorithm, certificate.Signature, authority.PublicKey);
+        }
+        catch (UnsupportedKeyException missing)
+        {
+            return $"{Unsupported}: {missing.Message}";
+        }
+    }
+
+    private static string? Verify(ReadOnlySpan<byte> data, ReadOnlyMemory<byte> identifier, byte[] signature, ReadOnlyMemory<byte> publicKey)
+    {
+        AsnReader fields = Open(identifier);
+        string algorithm = fields.ReadObjectIdentifier(), keyKind = Open(publicKey).ReadSequence().ReadObjectIdentifier();
+        HashAlgorithmName? hash = algorithm == Pss ? PssHash(fields) : HashOf(algorithm);
+        string? wanted = OpenSslAlgorithm.Find(algorithm)?.Oid
+            ?? (hash is null ? null : algorithm.StartsWith("1.2.840.10045.", StringComparison.Ordinal) ? EcKey : RsaKey);
+        if (wanted is null || GoNames(keyKind) is not { } given)
+            return Unsupported;
+        if (wanted != keyKind)
+            return $"x509: signature algorithm specifies an {GoNames(wanted)!.Value.Word} public key, but have public key of type {given.Type}";
+        try
+        {
+            return keyKind switch
             {
-                RsaKey when hash is { } known && algorithm.StartsWith("1.2.840.113549.", StringComparison.Ordinal) => CheckRsa(certificate, authority, known, algorithm == Pss),
-                EcKey when hash is { } known && algorithm.StartsWith("1.2.840.10045.", StringComparison.Ordinal) => CheckEc(certificate, authority, known),
-                Ed25519 when algorithm == Ed25519 => CheckEd25519(certificate, authority),
-                RsaKey or EcKey or Ed25519 when hash is not null || algorithm == Ed25519 =>
-                    $"x509: signature algorithm specifies an {Wanted(algorithm)} public key, but have public key of type {GoType(KeyKind(authority))}",
-                _ => Unsupported,
+                RsaKey => CheckRsa(data, signature, publicKey.Span, hash!.Value, algorithm == Pss),
+                EcKey => CheckEc(data, signature, publicKey.Span, hash!.Value),
+                _ => CheckWithOpenSsl(data, signature, publicKey.Span, OpenSslAlgorithm.Find(keyKind)!),
             };
         }
-        catch (Exception unknown) when (unknown is CryptographicException or PlatformNotSupportedException)
+        catch (Exception unknown) when (unknown is PlatformNotSupportedException or (CryptographicException and not UnsupportedKeyException))
         {
             return Unsupported;
         }
     }
 
-    private static string KeyKind(CertificateFields authority) =>
-        new AsnReader(authority.PublicKey, AsnEncodingRules.DER).ReadSequence().ReadSequence().ReadObjectIdentifier();
+    private static AsnReader Open(ReadOnlyMemory<byte> sequence) => new AsnReader(sequence, AsnEncodingRules.BER).ReadSequence();
 
-    private static string Wanted(string algorithm) =>
-        algorithm == Ed25519 ? "Ed25519" : algorithm.StartsWith("1.2.840.10045.", StringComparison.Ordinal) ? "ECDSA" : "RSA";
-
-    private static string GoType(string keyKind) => keyKind switch
+    private static (string Word, string Type)? GoNames(string keyKind) => keyKind switch
     {
-        RsaKey => "*rsa.PublicKey",
-        EcKey => "*ecdsa.PublicKey",
-        _ => "ed25519.PublicKey",
+        RsaKey => ("RSA", "*rsa.PublicKey"),
+        EcKey => ("ECDSA", "*ecdsa.PublicKey"),
+        _ when OpenSslAlgorithm.Find(keyKind) is { } other => (other.Name, other.IsMlDsa ? "*mldsa.PublicKey" : "ed25519.PublicKey"),
+        _ => null,
     };
 
     private static string? Insecure(string algorithm) => algorithm switch
@@ -66,6 +94,7 @@ internal static class CertificateSignatures
 
     private static HashAlgorithmName? HashOf(string algorithm) => algorithm switch
     {
+        "1.2.840.113549.1.1.5" or "1.2.840.10045.4.1" => HashAlgorithmName.SHA1,
         "1.2.840.113549.1.1.11" or "1.2.840.10045.4.3.2" or "2.16.840.1.101.3.4.2.1" => HashAlgorithmName.SHA256,
         "1.2.840.113549.1.1.12" or "1.2.840.10045.4.3.3" or "2.16.840.1.101.3.4.2.2" => HashAlgorithmName.SHA384,
         "1.2.840.113549.1.1.13" or "1.2.840.10045.4.3.4" or "2.16.840.1.101.3.4.2.3" => HashAlgorithmName.SHA512,
@@ -77,35 +106,33 @@ internal static class CertificateSignatures
     {
         var hashTag = new Asn1Tag(TagClass.ContextSpecific, 0, isConstructed: true);
         AsnReader parameters = identifier.ReadSequence();
-        return parameters.HasData && parameters.PeekTag().HasSameClassAndValue(hashTag)
+        HashAlgorithmName? hash = parameters.HasData && parameters.PeekTag().HasSameClassAndValue(hashTag)
             ? HashOf(parameters.ReadSequence(hashTag).ReadSequence().ReadObjectIdentifier())
             : null;
+        return hash == HashAlgorithmName.SHA1 ? null : hash;
     }
 
-    private static string? CheckRsa(CertificateFields certificate, CertificateFields authority, HashAlgorithmName hash, bool isPss)
+    private static string? CheckRsa(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, HashAlgorithmName hash, bool isPss)
     {
         using RSA key = RSA.Create();
-        key.ImportSubjectPublicKeyInfo(authority.PublicKey.Span, out _);
+        key.ImportSubjectPublicKeyInfo(publicKey, out _);
         if (key.KeySize < FewestRsaBits)
             return $"crypto/rsa: {key.KeySize}-bit keys are insecure (see https://go.dev/pkg/crypto/rsa#hdr-Minimum_key_size)";
-        return key.VerifyData(certificate.SignedPart.Span, certificate.Signature, hash, isPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1)
+        return key.VerifyData(data, signature, hash, isPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1)
             ? null
             : "crypto/rsa: verification error";
     }
 
-    private static string? CheckEc(CertificateFields certificate, CertificateFields authority, HashAlgorithmName hash)
+    private static string? CheckEc(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, HashAlgorithmName hash)
     {
         using ECDsa key = ECDsa.Create();
-        key.ImportSubjectPublicKeyInfo(authority.PublicKey.Span, out _);
-        return key.VerifyData(certificate.SignedPart.Span, certificate.Signature, hash, DSASignatureFormat.Rfc3279DerSequence) ? null : "x509: ECDSA verification failure";
+        key.ImportSubjectPublicKeyInfo(publicKey, out _);
+        return key.VerifyData(data, signature, hash, DSASignatureFormat.Rfc3279DerSequence) ? null : "x509: ECDSA verification failure";
     }
 
-    private static string? CheckEd25519(CertificateFields certificate, CertificateFields authority)
+    private static string? CheckWithOpenSsl(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, OpenSslAlgorithm algorithm)
     {
-        if (!SystemCryptography.Current.UsesOpenSsl)
-            return $"{Unsupported}: {SystemCryptography.Current.Ed25519KeyProblem}";
-        byte[] bytes = PublicKey.CreateFromSubjectPublicKeyInfo(authority.PublicKey.Span, out _).EncodedKeyValue.RawData;
-        using var key = Ed25519Key.FromPublic(bytes);
-        return key.Verify(certificate.SignedPart.Span, certificate.Signature) ? null : "x509: Ed25519 verification failure";
+        using var key = OpenSslKey.FromPublic(algorithm, publicKey);
+        return key.Verify(data, signature) ? null : $"x509: {algorithm.Name} verification failure";
     }
 }

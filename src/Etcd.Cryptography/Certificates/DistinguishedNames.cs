@@ -1,48 +1,49 @@
 using System.Formats.Asn1;
+using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>Names of subjects and issuers: sets of attributes (RFC 5280 §4.1.2.4).</summary>
+/// <summary>One part of a subject's or an issuer's name.</summary>
+/// <param name="Type">A dotted object identifier.</param>
+/// <param name="Text">Null if the value is not a string.</param>
+/// <param name="IsValid">Whether Go reads a certificate that has it.</param>
+public readonly record struct NamePart(string Type, string? Text, bool IsValid);
+
+/// <summary>Reads the names of subjects and issuers (RFC 5280 §4.1.2.4) for every program, as Go does.</summary>
 public static class DistinguishedNames
 {
     private const string CommonName = "2.5.4.3", Organization = "2.5.4.10";
 
-    /// <summary>Refuses texts that Go refuses.</summary>
-    /// <exception cref="RefusedCertificateException">An attribute is not text of the kind that it claims to be.</exception>
-    internal static void Check(AsnReader name)
+    /// <summary>The standard has neither <c>*</c> nor <c>&amp;</c>, but CAs have issued both.</summary>
+    private static ReadOnlySpan<byte> Printable => "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 '()+,-./:=?*&"u8;
+
+    /// <param name="name">DER.</param>
+    /// <returns>The parts in their order.</returns>
+    /// <exception cref="CryptographicException">The bytes are not a name.</exception>
+    public static IReadOnlyList<NamePart> Read(ReadOnlyMemory<byte> name)
     {
-        foreach ((_, Asn1Tag tag, ReadOnlyMemory<byte> value, _) in Attributes(name))
+        var parts = new List<NamePart>();
+        try
         {
-            bool isText = (UniversalTagNumber)tag.TagValue switch
+            for (AsnReader sets = new AsnReader(name, AsnEncodingRules.BER).ReadSequence(); sets.HasData;)
             {
-                UniversalTagNumber.UTF8String => System.Text.Unicode.Utf8.IsValid(value.Span),
-                UniversalTagNumber.IA5String or UniversalTagNumber.NumericString => Ascii.IsValid(value.Span),
-                UniversalTagNumber.PrintableString => value.Span.ContainsAnyExcept("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 '()+,-./:=?*&"u8) == false,
-                UniversalTagNumber.BMPString => value.Length % 2 == 0,
-                UniversalTagNumber.T61String => true,
-                _ => false,
-            };
-            if (!isText || tag.TagClass != TagClass.Universal)
-                throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute value");
+                for (AsnReader set = sets.ReadSetOf(skipSortOrderValidation: true); set.HasData;)
+                {
+                    AsnReader part = set.ReadSequence();
+                    parts.Add(Decode(part.ReadObjectIdentifier(), part.PeekTag(), part.PeekContentBytes().Span));
+                }
+            }
         }
-    }
-
-    /// <summary>What Go calls an authority in its hints: common name, else organization, else serial number.</summary>
-    internal static string Describe(CertificateFields certificate)
-    {
-        string organization = "", common = "";
-        foreach ((string type, _, ReadOnlyMemory<byte> value, _) in Attributes(new AsnReader(certificate.Subject, AsnEncodingRules.DER).ReadSequence()))
+        catch (AsnContentException)
         {
-            if (type == CommonName)
-                common = Encoding.UTF8.GetString(value.Span);
-            else if (type == Organization && organization.Length == 0)
-                organization = Encoding.UTF8.GetString(value.Span);
+            throw RefusedCertificateException.Malformed("invalid RDNSequence");
         }
-        return common.Length > 0 ? common : organization.Length > 0 ? organization : string.Create(null, $"serial:{certificate.Serial}");
+        return parts;
     }
 
-    /// <summary>The common name of a subject as Go reads it.</summary>
+    /// <summary>The common name of a subject. Of several, Go takes the last.</summary>
     /// <remarks>X509Certificate2.GetNameInfo falls back to other parts of the name; that would make an organization a user.</remarks>
     /// <param name="subject">DER of the whole name.</param>
     /// <returns>Empty if the subject has none or cannot be read.</returns>
@@ -50,39 +51,61 @@ public static class DistinguishedNames
     {
         try
         {
-            // Compat: of several, Go takes the last.
-            return Attributes(new AsnReader(subject, AsnEncodingRules.DER).ReadSequence())
-                .Where(static attribute => attribute.Type == CommonName).Select(static attribute => Text(attribute.Tag, attribute.Encoded)).LastOrDefault("");
+            return Read(subject).LastOrDefault(static part => part.Type == CommonName).Text ?? "";
         }
-        catch (AsnContentException)
+        catch (CryptographicException)
         {
             return "";
         }
     }
 
-    private static string Text(Asn1Tag tag, ReadOnlyMemory<byte> encoded)
+    /// <summary>A name in the order of RFC 2253, last part first: <c>CN=Root,O=Org,C=DE</c>.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static string Format(ReadOnlyMemory<byte> name) => Format(Read(name));
+
+    /// <inheritdoc cref="Format(ReadOnlyMemory{byte})" path="/summary"/>
+    public static string Format(IEnumerable<NamePart> parts) =>
+        string.Join(',', parts.Where(static part => part.Text is not null).Reverse().Select(static part => $"{WordFor(part.Type)}={part.Text}"));
+
+    /// <exception cref="RefusedCertificateException">A part is not text of the kind that it claims to be.</exception>
+    internal static void Check(ReadOnlyMemory<byte> name)
     {
-        UniversalTagNumber type = tag.TagClass == TagClass.Universal ? (UniversalTagNumber)tag.TagValue : default;
-        return type is UniversalTagNumber.UTF8String or UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String or UniversalTagNumber.BMPString or UniversalTagNumber.NumericString
-            ? new AsnReader(encoded, AsnEncodingRules.DER).ReadCharacterString(type)
-            : "";
+        if (!Read(name).All(static part => part.IsValid))
+            throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute value");
     }
 
-    private static List<(string Type, Asn1Tag Tag, ReadOnlyMemory<byte> Value, ReadOnlyMemory<byte> Encoded)> Attributes(AsnReader name)
-    {
-        var attributes = new List<(string, Asn1Tag, ReadOnlyMemory<byte>, ReadOnlyMemory<byte>)>();
-        while (name.HasData)
+    /// <summary>What Go calls an authority in its hints: common name, else organization, else serial number.</summary>
+    internal static string Describe(CertificateFields certificate) =>
+        CommonNameOf(certificate.Subject) is [_, ..] common ? common
+        : Read(certificate.Subject).FirstOrDefault(static part => part.Type == Organization).Text is [_, ..] organization ? organization
+        : string.Create(null, $"serial:{certificate.Serial}");
+
+    private static NamePart Decode(string type, Asn1Tag tag, ReadOnlySpan<byte> value) =>
+        (tag is { TagClass: TagClass.Universal, IsConstructed: false } ? (UniversalTagNumber)tag.TagValue : default) switch
         {
-            AsnReader set = name.ReadSetOf(skipSortOrderValidation: true);
-            while (set.HasData)
-            {
-                AsnReader attribute = set.ReadSequence();
-                string type = attribute.ReadObjectIdentifier();
-                ReadOnlyMemory<byte> encoded = attribute.ReadEncodedValue();
-                Asn1Tag tag = AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
-                attributes.Add((type, tag, encoded.Slice(offset, length), encoded));
-            }
-        }
-        return attributes;
-    }
+            UniversalTagNumber.UTF8String => new(type, Encoding.UTF8.GetString(value), Utf8.IsValid(value)),
+            UniversalTagNumber.PrintableString => new(type, Encoding.Latin1.GetString(value), !value.ContainsAnyExcept(Printable)),
+            UniversalTagNumber.IA5String => new(type, Encoding.Latin1.GetString(value), Ascii.IsValid(value)),
+            UniversalTagNumber.NumericString => new(type, Encoding.Latin1.GetString(value), !value.ContainsAnyExcept("0123456789 "u8)),
+            UniversalTagNumber.T61String => new(type, Encoding.Latin1.GetString(value), IsValid: true),
+            // Some issuers end it with a character 0.
+            UniversalTagNumber.BMPString =>
+                new(type, Encoding.BigEndianUnicode.GetString(value is [.. var text, 0, 0] ? text : value), value.Length % 2 == 0),
+            UniversalTagNumber.VisibleString => new(type, Encoding.Latin1.GetString(value), IsValid: false),
+            _ => new(type, Text: null, IsValid: false),
+        };
+
+    private static string WordFor(string type) => type switch
+    {
+        CommonName => "CN",
+        "2.5.4.5" => "SERIALNUMBER",
+        "2.5.4.6" => "C",
+        "2.5.4.7" => "L",
+        "2.5.4.8" => "ST",
+        "2.5.4.9" => "STREET",
+        Organization => "O",
+        "2.5.4.11" => "OU",
+        "2.5.4.17" => "POSTALCODE",
+        _ => type,
+    };
 }

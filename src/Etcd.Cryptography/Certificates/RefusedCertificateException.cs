@@ -1,9 +1,12 @@
+using System.Security.Cryptography;
+
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>A rule is broken. Never leaves this folder: <see cref="ChainVerifier"/> makes a <see cref="CertificateRefusal"/> of it.</summary>
+/// <summary>A rule is broken. <see cref="ChainVerifier"/> makes a <see cref="CertificateRefusal"/> of it.</summary>
 /// <param name="message">Go's text.</param>
 /// <param name="certificate">The one that breaks the rule; null if the bytes could not be read.</param>
-internal sealed class RefusedCertificateException(CertificateRule rule, string message, CertificateFields? certificate = null) : Exception(message)
+internal sealed class RefusedCertificateException(CertificateRule rule, string message, CertificateFields? certificate = null)
+    : CryptographicException(message)
 {
     public CertificateRule Rule { get; } = rule;
 

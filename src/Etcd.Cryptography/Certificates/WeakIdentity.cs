@@ -21,8 +21,14 @@ public static class WeakIdentity
     ];
 
     /// <summary>Lets the framework's TLS show such a certificate. Other certificates keep the machine's level.</summary>
-    /// <param name="options">Changed.</param>
-    /// <param name="shown">The certificate and its intermediates.</param>
+    /// <returns>The options, changed.</returns>
+    public static SslClientAuthenticationOptions Allow(SslClientAuthenticationOptions options)
+    {
+        Allow(options, ChainOf(options.ClientCertificateContext));
+        return options;
+    }
+
+    /// <summary>The same for a certificate and its intermediates that a callback will choose.</summary>
     public static void Allow(SslClientAuthenticationOptions options, IEnumerable<X509Certificate2> shown)
     {
         if (!IsRefused(shown))
@@ -34,14 +40,6 @@ public static class WeakIdentity
         options.CipherSuitesPolicy ??= new CipherSuitesPolicy(s_suites);
         if (options.EnabledSslProtocols == SslProtocols.None)
             options.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
-    }
-
-    /// <summary>The same for the certificate that the options have, if any.</summary>
-    /// <returns>The options.</returns>
-    public static SslClientAuthenticationOptions Allow(SslClientAuthenticationOptions options)
-    {
-        Allow(options, ChainOf(options.ClientCertificateContext));
-        return options;
     }
 
     /// <summary>The same for a server.</summary>

@@ -203,7 +203,7 @@ public sealed class MemberReader : IDisposable
             {
                 if (certificate is X509Certificate2 shown && sender is SslStream stream)
                 {
-                    string name = shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+                    string name = DistinguishedNames.CommonNameOf(shown.SubjectName.RawData) is [_, ..] common ? common : shown.Subject;
                     var facts = new CertificateFacts("client own", name, new DateTimeOffset(shown.NotAfter))
                     {
                         IsGenerated = ListenerProbe.IsGenerated(shown),

@@ -7,6 +7,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Etcd.Cryptography.Certificates;
+using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
@@ -216,7 +217,7 @@ internal sealed class VaultClient
         {
             if (ReadPem("VAULT_CLIENT_CERT") is not { } chain)
                 return null;
-            SslStreamCertificateContext own = OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain);
+            SslStreamCertificateContext own = KeyPair.Read(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain, KeyProtection.None).Context;
             var end = new DateTimeOffset(own.IntermediateCertificates.Append(own.TargetCertificate).Min(static one => one.NotAfter));
             OwnCertificateExpiry = new("vault-client-certificate", "a client certificate for Vault", end)
             {
@@ -225,7 +226,7 @@ internal sealed class VaultClient
             };
             return own;
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        catch (UnusableFileException failure)
         {
             throw Invalid.Key(
                 $"cannot use the certificates for {this}: {failure.Message}",
@@ -233,6 +234,7 @@ internal sealed class VaultClient
         }
     }
 
-    private string? ReadPem(string variable) =>
-        Variable(variable) is { Length: > 0 } path ? new SecretFile(path, variable, "check the path").ReadText() : null;
+    private PemFile? ReadPem(string variable) => Variable(variable) is { Length: > 0 } path
+        ? PemFile.OfClient(variable, path, new SecretFile(path, variable, "check the path").ReadText())
+        : null;
 }

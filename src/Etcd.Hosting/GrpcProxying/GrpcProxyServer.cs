@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
@@ -42,12 +43,7 @@ public sealed class GrpcProxyServer : IRunningServer
         ProcessMetrics.Register(_registry);
         _tls = new GrpcProxyTls(settings, log);
         _cluster = Connect(endpoints);
-        _members = new HttpMessageInvoker(new SocketsHttpHandler
-        {
-            ConnectCallback = Dialer.Tunnelling.OpenAsync,
-            UseProxy = false,
-            SslOptions = _tls.Options,
-        });
+        _members = new HttpMessageInvoker(new SocketsHttpHandler { ConnectCallback = DialMemberAsync, UseProxy = false });
         _proxy = new GrpcProxy(settings.Proxy with { MembersUseTls = _tls.MembersUseTls }, _cluster, _members, _registry, TimeProvider.System, log);
         var options = new GrpcServerOptions
         {
@@ -97,15 +93,25 @@ public sealed class GrpcProxyServer : IRunningServer
         _stopping.Dispose();
     }
 
+    private async ValueTask<Stream> DialMemberAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        Stream stream = await Dialer.Tunnelling.OpenAsync(context, cancellationToken);
+        return context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps
+            ? await _tls.Members.DialAsync(stream, context.DnsEndPoint.Host, [], cancellationToken)
+            : stream;
+    }
+
     private EtcdClient Connect(IReadOnlyList<string> endpoints)
     {
+        SslClientAuthenticationOptions? tls = _tls.MembersUseTls ? _tls.Members.ClientOptions() : null;
         try
         {
             return new EtcdClient(new EtcdClientOptions
             {
                 Endpoints = endpoints,
                 Proxy = new EnvironmentProxy(),
-                Tls = _tls.MembersUseTls ? _tls.Options : null,
+                Tls = tls,
+                TlsRefresh = tls is null ? null : (tls, _tls.Members.Refresh),
                 KeepAliveTime = _settings.DialKeepAliveTime > TimeSpan.Zero ? _settings.DialKeepAliveTime : null,
                 KeepAliveTimeout = _settings.DialKeepAliveTimeout,
                 PingsWhenIdle = _settings.PingsWhenIdle,

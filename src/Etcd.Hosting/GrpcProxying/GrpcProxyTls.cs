@@ -1,9 +1,6 @@
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Listening;
-using Etcd.Http;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
@@ -12,37 +9,33 @@ namespace Etcd.Hosting.GrpcProxying;
 /// <summary>The two sides of a gRPC proxy: TLS of its clients ends here, and the members see the proxy's own certificate or none.</summary>
 internal sealed class GrpcProxyTls : IDisposable
 {
-    private readonly TlsPolicy _members;
-
     /// <exception cref="BootException">The settings or the files cannot work.</exception>
     public GrpcProxyTls(GrpcProxySettings settings, Logger log)
     {
         Clients = TransportPolicies.LoadOne(ClientSide(settings, log), log, ("--cipher-suites", "--listen-cipher-suites"));
         if (Clients.Settings.HasCertificate)
             log.Info("gRPC proxy server TLS", ("tls-info", Clients.Settings.ToString()));
-        RefuseName(settings.Cert);
         var towardsMembers = new TlsSettings
         {
             ClientCertFile = settings.Cert,
             ClientKeyFile = settings.Key,
             KeyProtection = new(settings.KeyPasswordFile),
             TrustedCaFile = settings.Discovery.TrustedCaFile,
+            IsSelfSigned = settings.SkipsTlsVerification,
         };
-        _members = TransportPolicies.LoadOne(
+        Members = TransportPolicies.LoadOne(
             towardsMembers, log, ("--client-cert-file", "--cert"), ("--client-key-file", "--key"), ("--trusted-ca-file", "--cacert"));
         MembersUseTls = settings.SkipsTlsVerification || settings.Cert.Length + settings.Key.Length + settings.Discovery.TrustedCaFile.Length > 0;
-        Options = _members.ClientOptions();
-        if (!settings.SkipsTlsVerification)
-            return;
-        log.Warn("--insecure-skip-tls-verify was given, this grpc proxy process skips authentication of etcd server TLS certificates. This option should be enabled only for testing purposes.");
-        Options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
+        RefuseName(Members, settings.Cert);
+        if (settings.SkipsTlsVerification)
+            log.Warn("--insecure-skip-tls-verify was given, this grpc proxy process skips authentication of etcd server TLS certificates. This option should be enabled only for testing purposes.");
     }
 
     /// <summary>For the listeners.</summary>
     public TlsPolicy Clients { get; }
 
     /// <summary>For dialling members.</summary>
-    public SslClientAuthenticationOptions Options { get; }
+    public TlsPolicy Members { get; }
 
     /// <summary>Whether members are dialled over TLS where the endpoint does not say.</summary>
     public bool MembersUseTls { get; }
@@ -50,7 +43,7 @@ internal sealed class GrpcProxyTls : IDisposable
     public void Dispose()
     {
         Clients.Dispose();
-        _members.Dispose();
+        Members.Dispose();
     }
 
     private static TlsSettings ClientSide(GrpcProxySettings settings, Logger log)
@@ -74,19 +67,13 @@ internal sealed class GrpcProxyTls : IDisposable
     }
 
     /// <summary>A member with <c>--client-cert-auth</c> takes the common name for a user, and every client of the proxy would be that user.</summary>
-    private static void RefuseName(string certificateFile)
+    private static void RefuseName(TlsPolicy members, string certificateFile)
     {
-        if (certificateFile.Length == 0)
-            return;
-        try
+        if (members.DialCertificate is { } own && DistinguishedNames.CommonNameOf(own.SubjectName.RawData) is { Length: > 0 } name)
         {
-            using X509Certificate2 certificate = X509CertificateLoader.LoadCertificateFromFile(certificateFile);
-            if (new ClientConnection { ClientCertificate = certificate }.CommonName is { Length: > 0 } name)
-                throw new BootException($"cert has non empty Common Name ({name}): {certificateFile}", "--cert needs a certificate without CN: members would take the name for the user of every call");
-        }
-        catch (CryptographicException)
-        {
-            // The code that loads the certificate next reports the error.
+            throw new BootException(
+                $"cert has non empty Common Name ({name}): {certificateFile}",
+                "--cert needs a certificate without CN: members would take the name for the user of every call");
         }
     }
 }

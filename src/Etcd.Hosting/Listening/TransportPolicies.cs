@@ -1,3 +1,4 @@
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
@@ -81,6 +82,17 @@ internal sealed class TransportPolicies : IDisposable
                 wrongPeerName = FindWrongPeerName(options, policy);
         }
         return wrongPeerName;
+    }
+
+    /// <inheritdoc cref="TlsPolicy.ChainProblem"/>
+    public static IEnumerable<TlsConfigException> FindChainProblems(ServerOptions options)
+    {
+        foreach (TlsSettings side in SystemCryptography.Current.SendsChainAsGiven ? [] : SidesWithFiles(options))
+        {
+            using TlsPolicy policy = LoadOne(side, Logger.None);
+            if (policy.ChainProblem is { } problem)
+                yield return problem;
+        }
     }
 
     /// <summary>Why the peer certificate covers none of the advertised peer URLs; null if it covers one, or need not.</summary>

@@ -24,6 +24,7 @@ using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
 using Etcd.Settings;
+using Etcd.Tls;
 using Etcd.Wal;
 
 namespace Etcd.Hosting.Restarting;
@@ -228,6 +229,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         if (next.CaDir.Length > 0)
             MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
         string? wrongPeerName = TransportPolicies.Verify(next, peersShareFiles: present is { AcceptedItself: true, HasPeers: true });
+        foreach (TlsConfigException unsent in present is null ? TransportPolicies.FindChainProblems(next) : [])
+            yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate") { Cause = unsent.Message, Fix = unsent.Cure };
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)
             _ = new LimitsFile(next.LimitsFile, Logger.None);

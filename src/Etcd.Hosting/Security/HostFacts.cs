@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
@@ -61,14 +62,10 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
 
     private static LoadedCertificate Describe(X509Certificate2 certificate) => new()
     {
-        CommonName = CommonNameOf(certificate),
+        CommonName = DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData),
         Subject = certificate.Subject,
         Issuer = certificate.Issuer,
         NotAfter = new DateTimeOffset(certificate.NotAfter).ToUnixTimeSeconds(),
         PublicKeySha256 = Convert.ToHexStringLower(Digest.Sha256(certificate.PublicKey.ExportSubjectPublicKeyInfo())),
     };
-
-    private static string CommonNameOf(X509Certificate2 certificate) => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
-        .FirstOrDefault(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == "2.5.4.3")
-        ?.GetSingleElementValue() ?? "";
 }

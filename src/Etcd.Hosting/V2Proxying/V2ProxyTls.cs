@@ -1,15 +1,16 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Hosting.Configuration;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
 using Etcd.Tls;
+using Etcd.Tls.Material;
 
 namespace Etcd.Hosting.V2Proxying;
 
 /// <summary>The certificate that a proxy shows to the members' client URLs, and whom it trusts there.</summary>
 internal static class V2ProxyTls
 {
-    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
-
     /// <summary>The pair of the client flags if a client may use it (etcd from 3.3 on), else the pair of the peer flags (etcd's security guide).</summary>
     public static TlsSettings TowardsMembers(ServerOptions options)
     {
@@ -34,11 +35,10 @@ internal static class V2ProxyTls
     {
         try
         {
-            using X509Certificate2 certificate = X509CertificateLoader.LoadCertificateFromFile(certificateFile);
-            return certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usages
-                || usages.EnhancedKeyUsages.OfType<Oid>().Any(static usage => usage.Value == ClientAuth);
+            using X509Certificate2 certificate = CertificateReader.ReadAll(InputFile.ReadText(certificateFile))[0];
+            return KeyUsages.Allow(certificate, KeyUsages.ClientAuth);
         }
-        catch (CryptographicException)
+        catch (PkiException)
         {
             return false; // The listener loads it as well, and reports the error.
         }

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
@@ -46,16 +44,12 @@ public sealed record Bundle(IReadOnlyList<X509Certificate2> Chain, X509Certifica
 
     private static string ToPem(X509Certificate2 certificate) => PemBlock.Write("CERTIFICATE", certificate.RawData).TrimEnd();
 
-    private (string Type, int Bits) DescribeKey()
+    private (string Type, int Bits) DescribeKey() => KeySpec.Of(Certificate.PublicKey) switch
     {
-        if (Ed25519Identity.IsFor(Certificate))
-            return ("Ed25519", 256);
-        using RSA? rsa = Certificate.GetRSAPublicKey();
-        if (rsa is not null)
-            return ($"{rsa.KeySize.ToString(CultureInfo.InvariantCulture)}-bit RSA", rsa.KeySize);
-        using ECDsa? ecdsa = Certificate.GetECDsaPublicKey();
-        return ecdsa is not null ? ($"{ecdsa.KeySize.ToString(CultureInfo.InvariantCulture)}-bit ECDSA", ecdsa.KeySize) : ("Unknown", 0);
-    }
+        null => ("Unknown", 0),
+        { FromOpenSsl: { } other } => (other.Name, other.Size),
+        var key => ($"{key.Bits.ToString(CultureInfo.InvariantCulture)}-bit {key.Algorithm.ToUpperInvariant()}", key.Bits),
+    };
 
     private (IReadOnlyList<string>? OcspUrls, bool HasCrl) DescribeRevocation()
     {

@@ -1,9 +1,9 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
 using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Inspection;
@@ -35,25 +35,13 @@ public static class CertificateReader
 
     /// <summary>As <see cref="ReadAll"/>, but there may be none.</summary>
     internal static X509Certificate2[] FindAll(ReadOnlySpan<char> pem) =>
-        [.. PemBlock.ReadAll(pem).Where(static block => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal)).Select(Load)];
+        [.. PemBlock.ReadAll(pem).Where(IsCertificate).Select(Load)];
 
     /// <summary>Reads one certificate and looks at every part of it that we use: the framework would find damage only when asked.</summary>
     /// <exception cref="PkiException">1003: the bytes are not a certificate, or a part of it is broken.</exception>
-    public static X509Certificate2 ReadDer(ReadOnlySpan<byte> der)
-    {
-        X509Certificate2? certificate = null;
-        try
-        {
-            certificate = X509CertificateLoader.LoadCertificate(der);
-            TouchEverything(certificate);
-            return certificate;
-        }
-        catch (Exception error) when (error is CryptographicException or NotSupportedException or ArgumentException or PkiException)
-        {
-            certificate?.Dispose();
-            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ParseFailed);
-        }
-    }
+    public static X509Certificate2 ReadDer(ReadOnlySpan<byte> der) => CertificateFiles.TryLoad(der, out X509Certificate2? certificate)
+        ? certificate
+        : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ParseFailed);
 
     /// <summary>Reads certificates in PEM or DER form, also the ones of a PKCS#7 or PKCS#12 container.</summary>
     /// <param name="bytes">The file.</param>
@@ -63,7 +51,14 @@ public static class CertificateReader
     {
         string text = TextFile.DecodePem(bytes);
         if (text.Contains("-----BEGIN ", StringComparison.Ordinal))
-            return ReadAll(text);
+        {
+            // Microsoft's CA writes PKCS#7 under the label CERTIFICATE, so the bytes decide.
+            X509Certificate2[] found = [.. PemBlock.ReadAll(text).SelectMany(static block =>
+                TryReadSignedData(block.Bytes) ?? (IsCertificate(block) ? [Load(block)] : []))];
+            return found.Length > 0 ? found : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+        }
+        if (TryReadSignedData(bytes) is { } contained)
+            return contained;
         try
         {
             switch (bytes.Length == 0 ? X509ContentType.Unknown : X509Certificate2.GetCertContentType(bytes))
@@ -72,31 +67,38 @@ public static class CertificateReader
                     return [ReadDer(bytes)];
                 case X509ContentType.Pkcs12:
                     return [.. X509CertificateLoader.LoadPkcs12Collection(bytes, password).Select(static certificate => ReadDer(certificate.RawData))];
-                case X509ContentType.Pkcs7:
-                    return ReadSignedData(bytes);
             }
         }
-        catch (Exception error) when (error is CryptographicException or AsnContentException or PkiException)
+        catch (Exception error) when (error is CryptographicException or PkiException)
         {
             // Damaged, or not a certificate at all: one error covers both.
         }
         throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
     }
 
-    // RFC 2315 §9.1: only the certificates of the container are wanted.
-    private static List<X509Certificate2> ReadSignedData(byte[] der)
+    private static bool IsCertificate(PemBlock block) => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal);
+
+    /// <summary>The certificates of a PKCS#7 container (RFC 2315 §9.1); null if the bytes are not one.</summary>
+    private static List<X509Certificate2>? TryReadSignedData(byte[] der)
     {
-        var certificates = new List<X509Certificate2>();
-        AsnReader container = new AsnReader(der, AsnEncodingRules.BER).ReadSequence();
-        container.ReadObjectIdentifier();
-        AsnReader signedData = container.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, 0)).ReadSequence();
-        signedData.ReadInteger();
-        signedData.ReadSetOf(skipSortOrderValidation: true);
-        signedData.ReadSequence();
-        AsnReader set = signedData.ReadSetOf(skipSortOrderValidation: true, new Asn1Tag(TagClass.ContextSpecific, 0));
-        while (set.HasData)
-            certificates.Add(ReadDer(set.ReadEncodedValue().Span));
-        return certificates;
+        try
+        {
+            var certificates = new List<X509Certificate2>();
+            AsnReader container = new AsnReader(der, AsnEncodingRules.BER).ReadSequence();
+            container.ReadObjectIdentifier();
+            AsnReader signedData = container.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, 0)).ReadSequence();
+            signedData.ReadInteger();
+            signedData.ReadSetOf(skipSortOrderValidation: true);
+            signedData.ReadSequence();
+            AsnReader set = signedData.ReadSetOf(skipSortOrderValidation: true, new Asn1Tag(TagClass.ContextSpecific, 0));
+            while (set.HasData)
+                certificates.Add(ReadDer(set.ReadEncodedValue().Span));
+            return certificates;
+        }
+        catch (Exception error) when (error is AsnContentException or PkiException)
+        {
+            return null;
+        }
     }
 
     private static X509Certificate2 Load(PemBlock block)
@@ -109,31 +111,5 @@ public static class CertificateReader
         {
             throw error.WithCure($"the PEM block {block.Label} does not hold a certificate");
         }
-    }
-
-    private static void TouchEverything(X509Certificate2 certificate)
-    {
-        _ = certificate.NotBefore;
-        _ = certificate.NotAfter;
-        _ = certificate.SerialNumberBytes;
-        _ = certificate.SignatureAlgorithm;
-        SubjectName.FromDer(certificate.SubjectName);
-        SubjectName.FromDer(certificate.IssuerName);
-        AlternativeNames.Of(certificate);
-        foreach (X509Extension extension in certificate.Extensions)
-        {
-            _ = extension switch
-            {
-                X509BasicConstraintsExtension constraints => (object)constraints.CertificateAuthority,
-                X509KeyUsageExtension usage => usage.KeyUsages,
-                X509EnhancedKeyUsageExtension usages => usages.EnhancedKeyUsages,
-                X509SubjectKeyIdentifierExtension identifier => identifier.SubjectKeyIdentifierBytes,
-                X509AuthorityKeyIdentifierExtension identifier => identifier.KeyIdentifier,
-                X509AuthorityInformationAccessExtension access => (access.EnumerateOcspUris().Count(), access.EnumerateCAIssuersUris().Count()),
-                _ => null,
-            };
-        }
-        using RSA? rsa = certificate.GetRSAPublicKey();
-        using ECDsa? ecdsa = certificate.GetECDsaPublicKey();
     }
 }

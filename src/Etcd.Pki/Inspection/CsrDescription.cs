@@ -59,7 +59,7 @@ public static class CsrDescription
     {
         using RSA? rsa = publicKey.GetRSAPublicKey();
         using ECDsa? ecdsa = rsa is null ? publicKey.GetECDsaPublicKey() : null;
-        bool isEd25519 = publicKey.Oid.Value == Ed25519Encoding.Oid;
+        bool isEd25519 = publicKey.Oid.Value == OpenSslAlgorithm.Ed25519.Oid;
         json.Name("PublicKeyAlgorithm").Number(rsa is not null ? 1 : ecdsa is not null ? 3 : isEd25519 ? 4 : 0);
         if (isEd25519)
         {

@@ -1,3 +1,5 @@
+using Etcd.Cryptography;
+
 namespace Etcd.Pki.Inspection;
 
 /// <summary>Names and numbers that cfssl prints for signature algorithms.</summary>
@@ -21,7 +23,8 @@ internal static class SignatureAlgorithms
         ("1.3.101.112", "Ed25519", 16),
     ];
 
-    public static string NameOf(string? oid) => s_known.FirstOrDefault(entry => entry.Oid == oid).Name ?? "Unknown Signature";
+    public static string NameOf(string? oid) => s_known.FirstOrDefault(entry => entry.Oid == oid).Name
+        ?? OpenSslAlgorithm.Find(oid)?.Name ?? "Unknown Signature";
 
     public static int NumberOf(string? oid) => s_known.FirstOrDefault(entry => entry.Oid == oid).Number;
 }

@@ -1,17 +1,40 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Keys;
 
 /// <summary>Which key a request wants.</summary>
-/// <param name="Algorithm"><c>rsa</c>, <c>ecdsa</c> or <c>ed25519</c>; not checked before <see cref="Check"/>.</param>
-/// <param name="Bits">RSA: modulus bits, 2048 to 8192. ECDSA: 256, 384 or 521. Ignored for Ed25519.</param>
+/// <param name="Algorithm"><c>rsa</c>, <c>ecdsa</c>, <c>ed25519</c> or <c>ml-dsa</c>; not checked before <see cref="Check"/>.</param>
+/// <param name="Bits">RSA: modulus bits, 2048 to 8192. ECDSA: 256, 384 or 521. ML-DSA: 44, 65 or 87. Ignored for Ed25519.</param>
 public sealed record KeySpec(string Algorithm, int Bits)
 {
     public const int SmallestRsaBits = 2048;
     public const int LargestRsaBits = 8192;
 
+    internal const string MlDsaName = "ml-dsa";
+
     /// <summary>What a request without a <c>key</c> gets.</summary>
     public static KeySpec Default { get; } = new("ecdsa", 256);
+
+    /// <summary>Null for RSA and ECDSA.</summary>
+    internal OpenSslAlgorithm? FromOpenSsl => Algorithm switch
+    {
+        "ed25519" => OpenSslAlgorithm.Ed25519,
+        MlDsaName => OpenSslAlgorithm.MlDsaSizes.FirstOrDefault(size => size.Size == Bits),
+        _ => null,
+    };
+
+    /// <summary>The kind of an existing key; null if it is none of these.</summary>
+    public static KeySpec? Of(PublicKey key)
+    {
+        if (OpenSslAlgorithm.Find(key.Oid.Value) is { } other)
+            return new KeySpec(other.IsMlDsa ? MlDsaName : "ed25519", other.Size);
+        using RSA? rsa = key.GetRSAPublicKey();
+        using ECDsa? ecdsa = key.GetECDsaPublicKey();
+        return rsa is not null ? new KeySpec("rsa", rsa.KeySize) : ecdsa is not null ? new KeySpec("ecdsa", ecdsa.KeySize) : null;
+    }
 
     /// <exception cref="PkiException">2400, with cfssl's reason.</exception>
     public void Check()
@@ -24,10 +47,14 @@ public sealed record KeySpec(string Algorithm, int Bits)
                 throw Refused("RSA key size too large", $"key.size {Bits} is too large: 8192 is the limit, 4096 is plenty");
             case "ecdsa" when Bits is not (256 or 384 or 521):
                 throw Refused("invalid curve", $"key.size {Bits} is not an ECDSA curve: write 256, 384 or 521");
-            case "rsa" or "ecdsa" or "ed25519":
+            case MlDsaName when FromOpenSsl is null:
+                throw Refused("invalid parameter set", $"key.size {Bits} is not a size of ML-DSA: write 44, 65 or 87");
+            case MlDsaName when !MlDsa.IsSupported:
+                throw Refused("ML-DSA is not available", MlDsa.Problem);
+            case "rsa" or "ecdsa" or "ed25519" or MlDsaName:
                 return;
             default:
-                throw Refused("invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\", \"ecdsa\" or \"ed25519\"");
+                throw Refused("invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\", \"ecdsa\", \"ed25519\" or \"ml-dsa\"");
         }
     }
 

@@ -8,7 +8,7 @@ using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
-/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types, or Ed25519.</summary>
+/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types, Ed25519 or ML-DSA.</summary>
 /// <remarks>Owns the key it was given. Not thread-safe: a server guards it or gives each request its own.</remarks>
 public sealed class PrivateKey : IDisposable
 {
@@ -16,16 +16,18 @@ public sealed class PrivateKey : IDisposable
 
     public PrivateKey(ECDsa ecdsa) => Key = ecdsa;
 
-    internal PrivateKey(Ed25519Algorithm ed25519) => Key = ed25519;
+    private PrivateKey(AsymmetricAlgorithm key) => Key = key;
 
-    /// <summary><c>rsa</c>, <c>ecdsa</c> or <c>ed25519</c>.</summary>
+    /// <summary><c>rsa</c>, <c>ecdsa</c>, <c>ed25519</c> or <c>ml-dsa</c>.</summary>
     public string Algorithm => Key switch
     {
         RSA => "rsa",
         ECDsa => "ecdsa",
+        OpenSslKey { Algorithm.IsMlDsa: true } => KeySpec.MlDsaName,
         _ => "ed25519",
     };
 
+    /// <summary>For ML-DSA, the number of its parameter set.</summary>
     public int Bits => Key.KeySize;
 
     public AsymmetricAlgorithm Key { get; }
@@ -36,7 +38,7 @@ public sealed class PrivateKey : IDisposable
         ("rsa", >= 4096) => HashAlgorithmName.SHA512,
         ("rsa", >= 3072) => HashAlgorithmName.SHA384,
         ("rsa", >= 2048) => HashAlgorithmName.SHA256,
-        ("ecdsa", 521) or ("ed25519", _) => HashAlgorithmName.SHA512,
+        ("ecdsa", 521) or ("ed25519" or KeySpec.MlDsaName, _) => HashAlgorithmName.SHA512,
         ("ecdsa", 384) => HashAlgorithmName.SHA384,
         ("ecdsa", 256) => HashAlgorithmName.SHA256,
         _ => HashAlgorithmName.SHA1,
@@ -48,8 +50,12 @@ public sealed class PrivateKey : IDisposable
     public static PrivateKey Generate(KeySpec spec)
     {
         spec.Check();
-        if (spec.Algorithm == "ed25519")
-            return new PrivateKey(new Ed25519Algorithm(RandomNumberGenerator.GetBytes(Ed25519Key.KeyBytes)));
+        if (spec.FromOpenSsl is { } algorithm)
+        {
+            return algorithm.IsSupported
+                ? new PrivateKey(OpenSslKey.Generate(algorithm))
+                : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithCure(algorithm.Problem);
+        }
         if (spec.Algorithm == "rsa")
         {
             if (spec.Bits % 8 != 0)
@@ -71,7 +77,7 @@ public sealed class PrivateKey : IDisposable
     {
         RSA rsa => X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1),
         ECDsa ecdsa => X509SignatureGenerator.CreateForECDsa(ecdsa),
-        _ => ((Ed25519Algorithm)Key).CreateSignatureGenerator(),
+        _ => ((OpenSslKey)Key).CreateSignatureGenerator(),
     };
 
     /// <summary>The SubjectPublicKeyInfo, DER.</summary>
@@ -79,7 +85,7 @@ public sealed class PrivateKey : IDisposable
 
     public bool Matches(PublicKey publicKey) => ExportPublicKey().AsSpan().SequenceEqual(publicKey.ExportSubjectPublicKeyInfo());
 
-    /// <summary>PEM with a final newline: PKCS#1 for RSA, SEC 1 for EC, PKCS#8 for Ed25519.</summary>
+    /// <summary>PEM with a final newline: PKCS#1 for RSA, SEC 1 for EC, PKCS#8 for the others.</summary>
     /// <exception cref="PkiException">2500: the key is in a token that does not give it away.</exception>
     public string ToPem()
     {
@@ -98,31 +104,32 @@ public sealed class PrivateKey : IDisposable
         }
     }
 
+    internal static PrivateKey Wrap(AsymmetricAlgorithm key) => new(key);
+
     /// <summary>For a key that goes to a client: Java reads no other form.</summary>
     internal string ToPkcs8Pem() => PemBlock.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey());
 
     /// <summary>The certificate together with this key, usable for TLS.</summary>
-    /// <exception cref="PkiException">The key is Ed25519, which the framework's certificates cannot hold.</exception>
+    /// <exception cref="PkiException">The key is Ed25519 or ML-DSA, which the framework's certificates cannot hold.</exception>
     public X509Certificate2 Attach(X509Certificate2 certificate) => Key switch
     {
         RSA rsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(rsa)),
         ECDsa ecdsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(ecdsa)),
-        _ => throw new PkiException("tls: an Ed25519 key cannot be used for this connection", "use an ECDSA or RSA key for it"),
+        _ => throw new PkiException(
+            $"tls: an {((OpenSslKey)Key).Algorithm.Name} key cannot be used for this connection", "use an ECDSA or RSA key for it"),
     };
 
     /// <summary>The certificate and its intermediates together with this key, for the framework's TLS; takes every kind of key.</summary>
     /// <exception cref="CryptographicException">This machine cannot use the key for TLS.</exception>
     public SslStreamCertificateContext CreateTlsContext(X509Certificate2 certificate, X509Certificate2Collection intermediates) =>
-        Key is Ed25519Algorithm ed25519
-            ? Ed25519Identity.Create(certificate, intermediates, ed25519.Seed)
-            : SslStreamCertificateContext.Create(Attach(certificate), intermediates, offline: true);
+        TlsContexts.Create(certificate, intermediates, Key);
 
-    /// <summary>Signs with <see cref="SignatureHash"/>: PKCS#1 v1.5 for RSA, a DER sequence for ECDSA. Ed25519 takes no hash.</summary>
+    /// <summary>Signs with <see cref="SignatureHash"/>: PKCS#1 v1.5 for RSA, a DER sequence for ECDSA. The others take no hash.</summary>
     public byte[] Sign(ReadOnlySpan<byte> data) => Key switch
     {
         RSA rsa => rsa.SignData(data, SignatureHash, RSASignaturePadding.Pkcs1),
         ECDsa ecdsa => ecdsa.SignData(data, SignatureHash, DSASignatureFormat.Rfc3279DerSequence),
-        _ => ((Ed25519Algorithm)Key).Sign(data),
+        _ => ((OpenSslKey)Key).Sign(data),
     };
 
     public void Dispose() => Key.Dispose();

@@ -1,6 +1,8 @@
 using System.Formats.Asn1;
 using System.Net;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Names;
@@ -73,33 +75,22 @@ public sealed record AlternativeNames
     /// <exception cref="PkiException">9003: not a list of general names.</exception>
     public static AlternativeNames FromExtension(ReadOnlyMemory<byte> der)
     {
-        var dns = new List<string>();
-        var emails = new List<string>();
-        var addresses = new List<IPAddress>();
-        var uris = new List<string>();
         try
         {
-            AsnReader names = new AsnReader(der, AsnEncodingRules.BER).ReadSequence();
-            while (names.HasData)
+            ILookup<int, AlternativeName> names = AlternativeName.ReadAll(der).ToLookup(static name => name.Kind);
+            string[] Texts(int kind) => [.. names[kind].Select(static name => name.Text)];
+            return new AlternativeNames
             {
-                Asn1Tag tag = names.PeekTag();
-                if (tag.HasSameClassAndValue(s_dns))
-                    dns.Add(names.ReadCharacterString(UniversalTagNumber.IA5String, s_dns));
-                else if (tag.HasSameClassAndValue(s_email))
-                    emails.Add(names.ReadCharacterString(UniversalTagNumber.IA5String, s_email));
-                else if (tag.HasSameClassAndValue(s_uri))
-                    uris.Add(names.ReadCharacterString(UniversalTagNumber.IA5String, s_uri));
-                else if (tag.HasSameClassAndValue(s_ip))
-                    addresses.Add(ReadAddress(names.ReadOctetString(s_ip)));
-                else
-                    names.ReadEncodedValue();
-            }
+                Dns = Texts(AlternativeName.Dns),
+                Emails = Texts(AlternativeName.Mail),
+                Addresses = [.. names[AlternativeName.Address].Select(static name => name.ToAddress())],
+                Uris = Texts(AlternativeName.Uri),
+            };
         }
-        catch (AsnContentException)
+        catch (CryptographicException malformed)
         {
-            throw new PkiException(PkiErrorCategory.Csr, PkiReason.ParseFailed, "x509: invalid subject alternative names");
+            throw new PkiException(PkiErrorCategory.Csr, PkiReason.ParseFailed, malformed.Message);
         }
-        return new AlternativeNames { Dns = dns, Emails = emails, Addresses = addresses, Uris = uris };
     }
 
     /// <summary>The names of a certificate; none if it has no such extension.</summary>
@@ -112,11 +103,6 @@ public sealed record AlternativeNames
         }
         return None;
     }
-
-    // ::ffff:10.0.0.1 is 10.0.0.1, as in Go.
-    private static IPAddress ReadAddress(byte[] bytes) => bytes.Length is 4 or 16
-        ? new IPAddress(bytes) is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : new IPAddress(bytes)
-        : throw new PkiException(PkiErrorCategory.Csr, PkiReason.ParseFailed, $"x509: cannot parse IP address of length {bytes.Length}");
 
     private static byte[] ShortestBytes(IPAddress address) =>
         (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes();

@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Names;
@@ -61,11 +62,9 @@ public sealed record SubjectName
     }
 
     /// <summary>The name in the order of RFC 2253, last attribute first: <c>CN=Root,O=Org,C=DE</c>.</summary>
-    public override string ToString()
-    {
-        IReadOnlyList<KeyValuePair<string, string>> attributes = Attributes.Count > 0 ? Attributes : FromDer(ToDer()).Attributes;
-        return string.Join(',', attributes.Reverse().Select(static attribute => $"{ShortWord(attribute.Key)}={attribute.Value}"));
-    }
+    public override string ToString() => Attributes.Count > 0
+        ? DistinguishedNames.Format(Attributes.Select(static attribute => new NamePart(attribute.Key, attribute.Value, IsValid: true)))
+        : DistinguishedNames.Format(ToDer());
 
     public X500DistinguishedName ToX500() => new(ToDer());
 
@@ -74,27 +73,15 @@ public sealed record SubjectName
     /// <exception cref="PkiException">9003: not a distinguished name.</exception>
     public static SubjectName FromDer(ReadOnlyMemory<byte> der)
     {
-        var attributes = new List<KeyValuePair<string, string>>();
         try
         {
-            AsnReader sequence = new AsnReader(der, AsnEncodingRules.BER).ReadSequence();
-            while (sequence.HasData)
-            {
-                AsnReader set = sequence.ReadSetOf(skipSortOrderValidation: true);
-                while (set.HasData)
-                {
-                    AsnReader attribute = set.ReadSequence();
-                    string oid = attribute.ReadObjectIdentifier();
-                    if (ReadText(attribute) is { } value)
-                        attributes.Add(new(oid, value));
-                }
-            }
+            return FromAttributes([.. DistinguishedNames.Read(der).Where(static part => part.Text is not null)
+                .Select(static part => KeyValuePair.Create(part.Type, part.Text!))]);
         }
-        catch (Exception error) when (error is AsnContentException or CryptographicException)
+        catch (CryptographicException)
         {
             throw new PkiException(PkiErrorCategory.Csr, PkiReason.ParseFailed, "asn1: structure error: the subject is not a distinguished name");
         }
-        return FromAttributes(attributes);
     }
 
     private static SubjectName FromAttributes(List<KeyValuePair<string, string>> attributes)
@@ -116,38 +103,8 @@ public sealed record SubjectName
         };
     }
 
-    private static string ShortWord(string oid) => oid switch
-    {
-        NameOid.CommonName => "CN",
-        NameOid.SerialNumber => "SERIALNUMBER",
-        NameOid.Country => "C",
-        NameOid.Locality => "L",
-        NameOid.Province => "ST",
-        NameOid.StreetAddress => "STREET",
-        NameOid.Organization => "O",
-        NameOid.OrganizationalUnit => "OU",
-        NameOid.PostalCode => "POSTALCODE",
-        _ => oid,
-    };
-
     private static bool IsNamed(string oid) => oid is NameOid.CommonName or NameOid.SerialNumber or NameOid.Country or NameOid.Locality
         or NameOid.Province or NameOid.StreetAddress or NameOid.Organization or NameOid.OrganizationalUnit or NameOid.PostalCode;
-
-    private static string? ReadText(AsnReader attribute)
-    {
-        Asn1Tag tag = attribute.PeekTag();
-        if (tag.TagClass != TagClass.Universal)
-            return null;
-        // T61 is read as Latin-1, which is what issuers that still use it mean.
-        return (UniversalTagNumber)tag.TagValue switch
-        {
-            UniversalTagNumber.UTF8String or UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String
-                or UniversalTagNumber.NumericString or UniversalTagNumber.BMPString or UniversalTagNumber.T61String
-                or UniversalTagNumber.VisibleString
-                => attribute.ReadCharacterString((UniversalTagNumber)tag.TagValue),
-            _ => null,
-        };
-    }
 
     private void WriteAttribute(AsnWriter writer, string oid, IReadOnlyList<string> values)
     {

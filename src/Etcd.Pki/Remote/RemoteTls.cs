@@ -11,6 +11,9 @@ public sealed record RemoteTls(X509Certificate2Collection? Authorities, X509Cert
 {
     public static RemoteTls System { get; } = new(null, null);
 
+    /// <summary>A certificate with its intermediates and any kind of key. It is shown instead of <see cref="ClientCertificate"/>.</summary>
+    public SslStreamCertificateContext? ClientChain { get; init; }
+
     internal SslClientAuthenticationOptions ToOptions()
     {
         var options = new SslClientAuthenticationOptions
@@ -18,12 +21,7 @@ public sealed record RemoteTls(X509Certificate2Collection? Authorities, X509Cert
             CertificateChainPolicy = ServerCertificateCheck.NoLookups,
             RemoteCertificateValidationCallback = ServerCertificateCheck.By(Authorities is null ? null : new CertificatePool(Authorities)),
         };
-        if (ClientCertificate is { } certificate)
-        {
-            options.ClientCertificates = [certificate];
-            options.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
-            WeakIdentity.Allow(options, [certificate]);
-        }
-        return options;
+        options.ClientCertificateContext = ClientChain ?? (ClientCertificate is null ? null : TlsContexts.Create(ClientCertificate));
+        return WeakIdentity.Allow(options);
     }
 }

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Names;
@@ -52,9 +51,8 @@ public static class CsrReader
     internal static Csr ReadDer(byte[] der, bool isSignatureChecked)
     {
         CertificateRequest request = Load(der, CertificateRequestLoadOptions.SkipSignatureValidation, PkiReason.ParseFailed);
-        // The framework cannot verify Ed25519, and rejects whatever is left to it.
-        if (isSignatureChecked
-            && !(request.PublicKey.Oid.Value == Ed25519Encoding.Oid && CertificateSignature.IsSignedBy(der, request.PublicKey)))
+        // The framework knows fewer keys than we do, but more forms of RSA-PSS.
+        if (isSignatureChecked && !CertificateSignature.IsSignedBy(der, request.PublicKey))
             Load(der, CertificateRequestLoadOptions.Default, PkiReason.BadRequest);
         AlternativeNames names = AlternativeNames.None;
         foreach (X509Extension extension in request.CertificateExtensions)

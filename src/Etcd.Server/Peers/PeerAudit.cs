@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Audit.Format;
 using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
@@ -122,7 +123,7 @@ public sealed class PeerAudit(AuditLog? audit, TimeProvider clock, Logger log)
         Requester = new Requester
         {
             Address = address,
-            CertificateName = certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false),
+            CertificateName = certificate is null ? null : DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData),
             CertificateSerial = certificate?.SerialNumber is ['0', '0', _, ..] padded ? padded[2..] : certificate?.SerialNumber,
             Via = "peer",
         },

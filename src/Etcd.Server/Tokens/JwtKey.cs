@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Files;
 using Etcd.Server.Boot;
 
@@ -110,12 +111,17 @@ internal sealed class JwtKey
 
     private static JwtKey EdDsa(string method, byte[] publicPem, byte[] privatePem)
     {
-        Ed25519Key? privateKey = privatePem.Length == 0 ? null : Ed25519Key.FromPrivate(Ed25519Pem.ReadPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key"));
-        Ed25519Key? publicKey = publicPem.Length == 0 ? null : Ed25519Key.FromPublic(Ed25519Pem.ReadPublic(PemOf(publicPem)) ?? throw WrongKind("Ed25519 public key"));
-        string? warning = Mismatch(publicKey?.ExportPublic(), privateKey?.ExportPublic());
-        Ed25519Key verifier = privateKey ?? publicKey!;
+        OpenSslKey? privateKey = privatePem.Length == 0 ? null : Ed25519Key.FindPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key");
+        OpenSslKey? publicKey = publicPem.Length == 0 ? null
+            : PemItem.ReadAll(PemOf(publicPem)) is [{ Label: "PUBLIC KEY" } block, ..]
+                && System.Security.Cryptography.X509Certificates.PublicKey.CreateFromSubjectPublicKeyInfo(block.Bytes, out _).Oid.Value
+                    == OpenSslAlgorithm.Ed25519.Oid
+                ? OpenSslKey.FromPublic(OpenSslAlgorithm.Ed25519, block.Bytes)
+                : throw WrongKind("Ed25519 public key");
+        string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
+        OpenSslKey verifier = privateKey ?? publicKey!;
         return new JwtKey(method, privateKey is null ? null : text => privateKey.Sign(text), (text, signature) => verifier.Verify(text, signature))
-        { Warning = warning, PublicKey = verifier.ExportPublic() };
+        { Warning = warning, PublicKey = Ed25519Key.PublicBytesOf(verifier) };
     }
 
     private static TKey Import<TKey>(TKey key, byte[] pem, string kind)
@@ -124,6 +130,8 @@ internal sealed class JwtKey
         string text = PemOf(pem);
         try
         {
+            if (PrivateKeys.FindIn(PemItem.ReadAll(text)) is { } block)
+                return PrivateKeys.Read(block.Bytes) as TKey ?? throw WrongKind(kind);
             key.ImportFromPem(text);
             return key;
         }
@@ -137,16 +145,16 @@ internal sealed class JwtKey
         where TKey : AsymmetricAlgorithm
     {
         string text = PemOf(pem);
-        if (PemEncoding.Find(text) is var found && text[found.Label] != "CERTIFICATE")
+        if (PemItem.ReadAll(text) is not [{ Label: "CERTIFICATE" } block, ..])
             return Import(key, pem, kind);
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(text);
+        using X509Certificate2 certificate = CertificateFiles.TryLoad(block.Bytes, out X509Certificate2? read) ? read : throw WrongKind(kind);
         return fromCertificate(certificate) ?? throw WrongKind(kind);
     }
 
     private static string PemOf(byte[] content)
     {
-        string text = TextFile.DecodePem(content);
-        return PemEncoding.TryFind(text, out _) ? text : throw new BootException(NotPem, "--auth-token: pub-key and priv-key are PEM files");
+        string text = PemItem.Tidy(TextFile.DecodePem(content));
+        return PemItem.TryRead(text, out _, out _) ? text : throw new BootException(NotPem, "--auth-token: pub-key and priv-key are PEM files");
     }
 
     private static BootException WrongKind(string kind) =>

@@ -1,3 +1,4 @@
+using Etcd.Cryptography;
 using Etcd.Networking;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
@@ -35,6 +36,10 @@ internal static class HandshakeTexts
             OpenSslError.UnsupportedProtocol or OpenSslError.VersionTooLow or OpenSslError.WrongVersionNumber => new TlsRefusal(
                 TlsRule.ProtocolVersion, $"tls: client offered only unsupported versions: [{Versions(first.ClientVersion)}]", "--tls-min-version",
                 "the caller is too old (TLS 1.2 is the least), or the flag asks for more than it can: update the caller, or lower the flag"),
+            OpenSslError.NoSharedCipher or OpenSslError.NoSharedSignature
+                when OpenSslAlgorithm.Find(session.OwnCertificate.PublicKey.Oid.Value) is { IsMlDsa: true } algorithm => new TlsRefusal(
+                TlsRule.CipherSuite, "tls: peer doesn't support any of the certificate's signature algorithms", settings.Flag("cert-file"),
+                $"the key is {algorithm.Name}, which needs a caller with TLS 1.3 and OpenSSL 3.5; Go's etcd and etcdctl up to 3.7 lack it"),
             OpenSslError.NoSharedCipher or OpenSslError.NoSharedSignature => new TlsRefusal(
                 TlsRule.CipherSuite, "tls: no cipher suite supported by both client and server", "--cipher-suites",
                 "add a suite that the caller has to the flag, or leave the flag out; a suite with ECDSA in its name needs an ECDSA certificate, one with RSA an RSA certificate"),

@@ -1,16 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 
 namespace Etcd.Tls.Material;
 
 /// <summary>The certificates of a <c>--trusted-ca-file</c>. Immutable; another state of the file is another object.</summary>
 internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificates)
 {
-    private const string NoCertificate = "tls: failed to find any PEM data in certificate input";
-
     public IReadOnlyList<X509Certificate2> Certificates { get; } = certificates;
 
     /// <summary>The same, for the verifier.</summary>
@@ -24,7 +20,7 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
     /// <exception cref="TlsConfigException">Any other problem, which stops Go's etcd too.</exception>
     public static AuthorityBundle StandIn(TlsConfigException problem, Logger log)
     {
-        if (problem.Message != NoCertificate)
+        if (problem.Message != CertificateFiles.NoPem)
             throw problem;
         log.Warn("no CA is trusted until the file has a certificate", LogField.Error(problem), ("cure", problem.Cure));
         return new AuthorityBundle([]) { Failure = problem };
@@ -33,20 +29,13 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
     /// <exception cref="TlsConfigException">No certificate in it, or a broken one.</exception>
     public static AuthorityBundle Read(NamedFile file)
     {
-        string text = file.ReadText();
         try
         {
-            return new AuthorityBundle(CertificateReader.ReadAll(text));
+            return new AuthorityBundle(CertificateFiles.ReadTrusted(file.ReadPem()));
         }
-        catch (PkiException broken) when (broken.Code == (int)PkiErrorCategory.Certificate + PkiReason.DecodeFailed)
+        catch (UnusableFileException unusable)
         {
-            throw file.Refuse(
-                NoCertificate,
-                "does not contain a certificate, so every caller would be refused: name the PEM file of the CA that issues the certificates of the other side");
-        }
-        catch (PkiException)
-        {
-            throw file.Refuse("x509: malformed certificate", "contains a block that is not a certificate: copy the CA's certificate again");
+            throw new TlsConfigException(unusable.Error, unusable.Cause);
         }
     }
 }

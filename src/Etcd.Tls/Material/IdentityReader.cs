@@ -1,13 +1,9 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Tls.Material;
 
@@ -20,7 +16,7 @@ internal enum OwnUse
     Dial = 2,
 }
 
-/// <summary>Reads a certificate and its key, with Go's texts for what is wrong.</summary>
+/// <summary>Reads a certificate and its key, and warns of what the other side may reject.</summary>
 /// <remarks>A certificate that verifying callers would reject is used with a warning: this machine's clock may be wrong, and callers may
 /// check something else or nothing. The exception is a replacement that has expired or lacks a usage, while the one in use is sound. Not
 /// thread-safe.</remarks>
@@ -31,124 +27,63 @@ internal sealed class IdentityReader(
     NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null, KeyProtection? protection = null)
 {
     private const string WrongUsage = "x509: certificate specifies an incompatible key usage";
-    private const string UnreadableKey = "tls: failed to parse private key";
+    private const string RsaOid = "1.2.840.113549.1.1.1";
 
     private readonly KeyProtection _protection = protection ?? KeyProtection.None;
     private X509Certificate2? _inUse;
 
+    public bool AllowsTls13 { get; init; } = true;
+
     /// <exception cref="TlsConfigException">The files are not a usable pair.</exception>
-    public Identity Read()
+    public KeyPair Read()
     {
+        PemFile certificatePem = certFile.ReadPem(), keyPem = keyFile.ReadPem();
+        KeyPair pair = Load(certificatePem, keyPem);
+        X509Certificate2 leaf = pair.Certificate;
         var warnings = new List<TlsConfigException>();
-        List<X509Certificate2> chain = ReadChain(warnings);
-        string keyPem = keyFile.ReadText();
-        using PrivateKey key = ReadKey(Decrypt(keyPem));
-        X509Certificate2 leaf = chain[0];
-        if (!key.Matches(leaf.PublicKey))
-            throw Mismatch(key, leaf);
+        if (pair.Damage is { } damage)
+            warnings.Add(_inUse is not null ? throw Convert(damage) : Convert(damage));
         if (LastingFault(leaf) is { } fault)
             warnings.Add(_inUse is not null && LastingFault(_inUse) is null ? throw fault : fault);
-        warnings.AddRange(new[] { NotYetValid(leaf), MissingNames(leaf) }.OfType<TlsConfigException>());
-        var identity = new Identity(leaf, [.. chain.Skip(1)], key);
-        if (SystemCryptography.Current.KeyStorage != TlsKeyStorage.Memory)
-            StoreKey(identity);
+        warnings.AddRange(new[] { NotYetValid(leaf), MissingNames(leaf), MissingKeyUsage(leaf) }.OfType<TlsConfigException>());
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
-        if (_protection.PasswordPath.Length > 0 && !KeyProtection.IsEncrypted(keyPem))
+        if (_protection.PasswordPath.Length > 0 && !KeyProtection.IsEncrypted(keyPem.Text))
             log?.Warn($"--{KeyProtection.Flag} is set, but this key is not encrypted", ("path", keyFile.Path));
         _inUse = leaf;
-        return identity;
+        return pair;
     }
 
-    /// <summary>A key store can fail. That must show when the files are read, and not in each handshake.</summary>
-    private void StoreKey(Identity identity)
+    private KeyPair Load(PemFile certificatePem, PemFile keyPem)
     {
         try
         {
-            _ = identity.Context;
-        }
-        catch (CryptographicException rejected)
-        {
-            throw keyFile.Refuse($"tls: {SystemCryptography.Current.Name} cannot use the private key", rejected.Message);
-        }
-    }
-
-    private List<X509Certificate2> ReadChain(List<TlsConfigException> warnings)
-    {
-        string text = certFile.ReadText();
-        IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(text);
-        string[] labels = [.. blocks.Select(static block => block.Label)];
-        if (labels.Length == 0)
-            throw certFile.Refuse("tls: failed to find any PEM data in certificate input", "must begin with -----BEGIN CERTIFICATE-----");
-        if (!labels.Contains("CERTIFICATE"))
-        {
-            throw labels is [var only] && only.EndsWith("PRIVATE KEY", StringComparison.Ordinal)
-                ? certFile.Refuse(
-                    "tls: failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched",
-                    $"holds a key: swap it with the file of {keyFile.Flag}")
-                : certFile.Refuse(
-                    $"tls: failed to find \"CERTIFICATE\" PEM block in certificate input after skipping PEM blocks of the following types: [{string.Join(' ', labels)}]",
-                    "must hold a certificate");
-        }
-        var chain = new List<X509Certificate2>();
-        foreach (PemBlock block in blocks.Where(static block => block.Label == "CERTIFICATE"))
-        {
-            try
+            KeyPair pair = KeyPair.Read(certificatePem, keyPem, _protection);
+            if (!AllowsTls13 && OpenSslAlgorithm.Find(pair.Certificate.PublicKey.Oid.Value) is { IsMlDsa: true } algorithm)
             {
-                chain.Add(CertificateReader.ReadDer(block.Bytes));
+                throw certFile.Refuse(
+                    $"tls: {algorithm.Name} certificates need TLS 1.3", "has such a key: remove --tls-max-version, or use an ECDSA or RSA key");
             }
-            catch (PkiException broken)
-            {
-                TlsConfigException fault = certFile.Refuse("x509: malformed certificate", $"{broken.Message}; copy the certificate again");
-                // Go parses only the first certificate when it starts.
-                warnings.Add(chain.Count == 0 || _inUse is not null ? throw fault : fault);
-            }
+            // A key store can fail. That must show when the files are read, and not in each handshake.
+            if (SystemCryptography.Current.KeyStorage != TlsKeyStorage.Memory)
+                _ = pair.Context;
+            return pair;
         }
-        return chain;
-    }
-
-    private string Decrypt(string text)
-    {
-        try
+        catch (UnusableFileException unusable)
         {
-            return _protection.Decrypt(text, keyFile.Path);
-        }
-        catch (CryptographicException locked)
-        {
-            throw keyFile.Refuse(UnreadableKey, locked.Message);
+            throw Convert(unusable);
         }
     }
 
-    private PrivateKey ReadKey(string text)
-    {
-        string[] labels = [.. PemBlock.ReadAll(text).Select(static block => block.Label)];
-        if (labels.Length == 0)
-            throw keyFile.Refuse("tls: failed to find any PEM data in key input", "must begin with -----BEGIN … PRIVATE KEY-----");
-        if (!labels.Any(static label => label.EndsWith("PRIVATE KEY", StringComparison.Ordinal)))
-        {
-            throw labels is ["CERTIFICATE", ..]
-                ? keyFile.Refuse("tls: found a certificate rather than a key in the PEM for the private key", $"holds a certificate: swap it with the file of {certFile.Flag}")
-                : keyFile.Refuse(
-                    $"tls: failed to find PEM block with type ending in \"PRIVATE KEY\" in key input after skipping PEM blocks of the following types: [{string.Join(' ', labels)}]",
-                    "must hold the certificate's private key");
-        }
-        try
-        {
-            return PrivateKeyReader.Read(text);
-        }
-        catch (PkiException broken)
-        {
-            throw keyFile.Refuse(UnreadableKey, broken.Cure ?? broken.Message);
-        }
-    }
+    private static TlsConfigException Convert(UnusableFileException unusable) => new(unusable.Error, unusable.Cause);
 
-    private TlsConfigException Mismatch(PrivateKey key, X509Certificate2 leaf)
-    {
-        bool isSameKind = PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _).Oid.Value == leaf.PublicKey.Oid.Value;
-        return keyFile.Refuse(
-            isSameKind ? "tls: private key does not match public key" : "tls: private key type does not match public key type",
-            $"is not the key of {certFile.Path} (subject {SubjectName.FromDer(leaf.SubjectName)}): name the key that was made together with that certificate, or issue the certificate again for this key");
-    }
+    private TlsConfigException? MissingKeyUsage(X509Certificate2 leaf) =>
+        use.HasFlag(OwnUse.Serve) && leaf.PublicKey.Oid.Value != RsaOid && TlsContexts.LacksUsageForSigning(leaf)
+            ? certFile.Refuse(
+                WrongUsage,
+                "field keyUsage lacks digitalSignature, so TLS 1.2 fails, and so do many clients other than Go's: issue it again with the "
+                + "usage \"signing\"")
+            : null;
 
     /// <summary>A fault that does not go away with time; null if there is none.</summary>
     private TlsConfigException? LastingFault(X509Certificate2 leaf)

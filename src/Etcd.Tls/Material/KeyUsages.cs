@@ -5,7 +5,7 @@ using Etcd.Cryptography.Certificates;
 namespace Etcd.Tls.Material;
 
 /// <summary>Extended key usages: what a certificate may be used for. None at all means anything.</summary>
-internal static class KeyUsages
+public static class KeyUsages
 {
     public const string ServerAuth = ChainVerifier.ServerUsage;
     public const string ClientAuth = ChainVerifier.ClientUsage;

@@ -1,3 +1,4 @@
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -23,7 +24,7 @@ internal readonly record struct NamedFile(string Path, string Flag)
     }
 
     /// <inheritdoc cref="ReadBytes"/>
-    public string ReadText() => TextFile.DecodePem(ReadBytes());
+    public PemFile ReadPem() => new(Flag, Path, TextFile.DecodePem(ReadBytes()));
 
     private string WhyClosed() => AccessProblem.FindForReading(Path) is { } problem ? $": {problem.Reason}; {problem.ReadingFix}" : "";
 

@@ -1,5 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
 
@@ -24,12 +26,15 @@ internal sealed unsafe class ServerContext : IDisposable
         "RSA-PSS+SHA256:ECDSA+SHA256:ed25519:RSA-PSS+SHA384:RSA-PSS+SHA512:RSA+SHA256:RSA+SHA384:RSA+SHA512:ECDSA+SHA384:ECDSA+SHA512"
         + ":rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:ed448"; // Keys that only clients with OpenSSL have.
 
+    /// <summary>An OpenSSL that does not know these names ignores the whole list.</summary>
+    private const string MlDsaAlgorithms = ":mldsa44:mldsa65:mldsa87";
+
     private const string Tls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
     /// <param name="verifier">Judges client certificates; null if none are asked for.</param>
     /// <exception cref="TlsConfigException">OpenSSL refuses the key, the certificate or the suites.</exception>
     public ServerContext(
-        Identity identity, AuthorityBundle? authorities, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites, TlsVersions versions, string certFlag, DateTimeOffset createdAt)
+        KeyPair identity, AuthorityBundle? authorities, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites, TlsVersions versions, string certFlag, DateTimeOffset createdAt)
     {
         (Identity, Authorities, Verifier, CreatedAt) = (identity, authorities, verifier, createdAt);
         Handle = new SslContextHandle(LibSsl.SSL_CTX_new_ex(HandshakeLibrary.Context, 0, LibSsl.TLS_server_method()));
@@ -46,7 +51,7 @@ internal sealed unsafe class ServerContext : IDisposable
         if ((versions.Allows12 && LibSsl.SSL_CTX_set_cipher_list(Handle, tls12Suites) != 1)
             || LibSsl.SSL_CTX_set_ciphersuites(Handle, Tls13Suites) != 1)
             throw new TlsConfigException($"tls: {OpenSslError.Take().Text}", "this machine's OpenSSL does not know any of the suites in --cipher-suites");
-        fixed (byte* algorithms = Encoding.ASCII.GetBytes(SignatureAlgorithms + '\0'))
+        fixed (byte* algorithms = Encoding.ASCII.GetBytes(SignatureAlgorithms + (MlDsa.IsSupported ? MlDsaAlgorithms : "") + '\0'))
             _ = LibSsl.SSL_CTX_ctrl(Handle, SetSignatureAlgorithms, 0, (nint)algorithms);
         SetUpIdentity(certFlag);
         SetUpSessions();
@@ -54,7 +59,7 @@ internal sealed unsafe class ServerContext : IDisposable
         LibSsl.SSL_CTX_set_alpn_select_cb(Handle, &SslCallbacks.SelectProtocol, 0);
     }
 
-    public Identity Identity { get; }
+    public KeyPair Identity { get; }
 
     public AuthorityBundle? Authorities { get; }
 

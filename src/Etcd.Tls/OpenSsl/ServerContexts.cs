@@ -1,3 +1,4 @@
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
@@ -7,7 +8,7 @@ namespace Etcd.Tls.OpenSsl;
 /// <summary>Keeps a <see cref="ServerContext"/> that fits the files as they are, and makes a new one when they change.</summary>
 /// <remarks>Thread-safe. Also makes a new one every day, because a context is as old as the key that its session tickets are sealed with.</remarks>
 internal sealed class ServerContexts(
-    WatchedFiles<Identity> identity,
+    WatchedFiles<KeyPair> identity,
     WatchedFiles<AuthorityBundle>? authorities,
     CertificateVerifier? verifier,
     IReadOnlyList<CipherSuiteName> suites,
@@ -20,14 +21,14 @@ internal sealed class ServerContexts(
 
     private readonly Lock _lock = new();
     private volatile ServerContext? _current;
-    private Identity? _refused;
+    private KeyPair? _refused;
 
     /// <exception cref="TlsConfigException">OpenSSL refuses the files, and there is no older context to go on with.</exception>
     public ServerContext Current
     {
         get
         {
-            Identity mine = identity.Current;
+            KeyPair mine = identity.Current;
             AuthorityBundle? trusted = authorities?.Current;
             return _current is { } known && Fits(known, mine, trusted) ? known : Renew(mine, trusted);
         }
@@ -35,10 +36,10 @@ internal sealed class ServerContexts(
 
     public void Dispose() => _current?.Dispose();
 
-    private bool Fits(ServerContext known, Identity mine, AuthorityBundle? trusted) =>
+    private bool Fits(ServerContext known, KeyPair mine, AuthorityBundle? trusted) =>
         (ReferenceEquals(known.Identity, mine) || ReferenceEquals(_refused, mine)) && ReferenceEquals(known.Authorities, trusted) && clock.GetUtcNow() - known.CreatedAt < s_life;
 
-    private ServerContext Renew(Identity mine, AuthorityBundle? trusted)
+    private ServerContext Renew(KeyPair mine, AuthorityBundle? trusted)
     {
         lock (_lock)
         {
@@ -59,5 +60,5 @@ internal sealed class ServerContexts(
         }
     }
 
-    private ServerContext New(Identity mine, AuthorityBundle? trusted) => new(mine, trusted, verifier, suites, versions, certFlag, clock.GetUtcNow());
+    private ServerContext New(KeyPair mine, AuthorityBundle? trusted) => new(mine, trusted, verifier, suites, versions, certFlag, clock.GetUtcNow());
 }

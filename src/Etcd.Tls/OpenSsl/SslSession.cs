@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Tls.Verification;
 
 namespace Etcd.Tls.OpenSsl;
@@ -62,6 +63,8 @@ internal sealed unsafe class SslSession : IDisposable
         LibSsl.SSL_set_bio(_ssl, _input, _output); // The SSL owns both from here.
         LibSsl.SSL_set_accept_state(_ssl);
     }
+
+    public X509Certificate2 OwnCertificate => _context.Identity.Certificate;
 
     /// <summary>The caller's certificate and chain; null if none was asked for.</summary>
     public VerifiedCertificate? Caller { get; private set; }

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;
@@ -32,7 +33,7 @@ internal sealed class AdapterFixture : IDisposable
         _clientContext = SslStreamCertificateContext.Create(_client.Load(), null, offline: true);
         Settings = new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, TrustedCaFile = _pki.CaFile };
         var cert = new NamedFile(server.Cert, "--cert-file");
-        var identity = new WatchedFiles<Identity>(
+        var identity = new WatchedFiles<KeyPair>(
             "certificate", [server.Cert, server.Key], new IdentityReader(cert, new NamedFile(server.Key, "--key-file"), OwnUse.Serve, TimeProvider.System).Read, Logger.None);
         var authorities = new WatchedFiles<AuthorityBundle>("CA bundle", [_pki.CaFile], () => AuthorityBundle.Read(new NamedFile(_pki.CaFile, "")), Logger.None);
         var verifier = new CertificateVerifier(Settings, authorities, revoked: null, TimeProvider.System);

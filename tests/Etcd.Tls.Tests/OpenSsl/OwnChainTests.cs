@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.TestKit;
 using Etcd.Tls.Material;
 using Etcd.Tls.OpenSsl;
@@ -53,7 +54,7 @@ public sealed class OwnChainTests : IDisposable
     public void Intermediate_IsFreedWithItsContext()
     {
         Assert.SkipUnless(SystemCryptography.Current.UsesOpenSsl, "needs OpenSSL");
-        Identity identity = new IdentityReader(
+        KeyPair identity = new IdentityReader(
             new NamedFile(_settings.CertFile, "--cert-file"), new NamedFile(_settings.KeyFile, "--key-file"), OwnUse.Serve, TimeProvider.System).Read();
         int index = CRYPTO_get_ex_new_index(CertificateClass, 0, 0, 0, 0, Marshal.GetFunctionPointerForDelegate(s_countMarked));
         try

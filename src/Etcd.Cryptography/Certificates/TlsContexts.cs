@@ -48,9 +48,10 @@ public static partial class TlsContexts
         {
             return certificate.CopyWithPrivateKey(key);
         }
-        catch (ArgumentException) when (LacksUsageForSigning(certificate))
+        catch (ArgumentException rejected) when (LacksUsageForSigning(certificate))
         {
-            throw new CryptographicException("belongs to a certificate whose field keyUsage lacks digitalSignature: issue it again with it");
+            throw new CryptographicException(
+                "belongs to a certificate whose field keyUsage lacks digitalSignature: issue it again with that usage", rejected);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -43,7 +44,7 @@ public static class CertificateReader
         ? certificate
         : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ParseFailed);
 
-    /// <summary>Reads certificates in PEM or DER form, also the ones of a PKCS#7 or PKCS#12 container.</summary>
+    /// <summary>Reads certificates in PEM, base64 or DER form, also the ones of a PKCS#7 or PKCS#12 container.</summary>
     /// <param name="bytes">The file.</param>
     /// <param name="password">Opens a PKCS#12 container.</param>
     /// <exception cref="PkiException">1002: nothing of that kind.</exception>
@@ -57,6 +58,9 @@ public static class CertificateReader
                 TryReadSignedData(block.Bytes) ?? (IsCertificate(block) ? [Load(block)] : []))];
             return found.Length > 0 ? found : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
         }
+        // Some web pages of CAs show only what stands between BEGIN and END.
+        if (Base64.IsValid(text, out int length) && length > 0)
+            bytes = Convert.FromBase64String(text);
         if (TryReadSignedData(bytes) is { } contained)
             return contained;
         try

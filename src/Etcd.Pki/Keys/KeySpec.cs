@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
@@ -31,9 +32,29 @@ public sealed record KeySpec(string Algorithm, int Bits)
     {
         if (OpenSslAlgorithm.Find(key.Oid.Value) is { } other)
             return new KeySpec(other.IsMlDsa ? MlDsaName : "ed25519", other.Size);
-        using RSA? rsa = key.GetRSAPublicKey();
-        using ECDsa? ecdsa = key.GetECDsaPublicKey();
-        return rsa is not null ? new KeySpec("rsa", rsa.KeySize) : ecdsa is not null ? new KeySpec("ecdsa", ecdsa.KeySize) : null;
+        try
+        {
+            // The fields are read directly, because OpenSSL 3.0 is slow to load a key.
+            return key.Oid.Value switch
+            {
+                "1.2.840.113549.1.1.1" => new KeySpec("rsa", (int)Open(key.EncodedKeyValue).ReadSequence().ReadInteger().GetBitLength()),
+                "1.2.840.10045.2.1" => Open(key.EncodedParameters).ReadObjectIdentifier() switch
+                {
+                    "1.3.132.0.33" => new KeySpec("ecdsa", 224),
+                    "1.2.840.10045.3.1.7" => Default,
+                    "1.3.132.0.34" => new KeySpec("ecdsa", 384),
+                    "1.3.132.0.35" => new KeySpec("ecdsa", 521),
+                    _ => null,
+                },
+                _ => null,
+            };
+        }
+        catch (AsnContentException)
+        {
+            return null;
+        }
+
+        static AsnReader Open(AsnEncodedData? field) => new(field?.RawData, AsnEncodingRules.BER);
     }
 
     /// <exception cref="PkiException">2400, with cfssl's reason.</exception>

@@ -30,6 +30,9 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
     /// <summary>Further flags for the <c>etcd join</c> that an invitation prints.</summary>
     public string JoinFlags { get; init; } = "";
 
+    /// <summary>The member's setting.</summary>
+    public string TlsMaxVersion { get; init; } = "";
+
     /// <summary>Null without a folder for root, and on a simulated disk.</summary>
     public RootKeyLink? RootLink { get; init; }
 
@@ -44,7 +47,8 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
     public MemberOptions StartRenewing(MemberRun run, IFileSystem files, MemberOptions options)
     {
         CheckFolder(files, CaDirectory);
-        CertificateKeeper keeper = _keeper = new CertificateKeeper(CaDirectory, Certificates, Lifetime, Clock, Log.For("pki"));
+        CertificateKeeper keeper = _keeper =
+            new CertificateKeeper(CaDirectory, Certificates, Lifetime, Clock, Log.For("pki")) { TlsMaxVersion = TlsMaxVersion };
         keeper.Start(run.Lifetime, run.Jobs);
         _sealed = Certificates.Files.Protection.Seals ? new MemberKeyFiles(this) : null;
         return options with

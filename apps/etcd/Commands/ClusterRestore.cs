@@ -9,6 +9,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
+using Etcd.Pki.Keys;
 using Etcd.Protocol.Joining;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
@@ -34,6 +35,9 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     /// <summary>Null until <see cref="PrepareAsync"/> has built the data.</summary>
     public RestoreReport? Result { get; private set; }
 
+    /// <inheritdoc cref="CaChoice.NewType"/>
+    public KeySpec? NewType { get; init; }
+
     private string ArchiveUrl => SettingOf(SharedSettings.ArchiveUrl) ?? "";
 
     private string Key => SettingOf(SharedSettings.Key) ?? "";
@@ -51,6 +55,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         {
             ArchiveUrl = from.IsArchive ? from.Source : null,
             MakesNew = from.MakesCas,
+            NewType = NewType,
             CopyFolder = from.CaFolder,
             Files = SetupKeys.FilesFor(_keys, seals: false),
         };

@@ -7,6 +7,8 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration;
 using Etcd.Networking.Sockets;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Restoring;
 using Etcd.Server.Boot;
@@ -29,7 +31,7 @@ internal static class InitCommand
                 its data, CAs, clients and settings. Without --dir it prepares the packaged service, in /etc/etcd.
                 """,
             Run = run => RunAsync(plan, run),
-        }.With([.. PlanFlags.OfInit(plan), .. CompanyFlags.All(), .. BackupFlags.All()]);
+        }.With([.. PlanFlags.OfInit(plan), NewCas.TypeFlag(), .. CompanyFlags.All(), .. BackupFlags.All()]);
     }
 
     private static async Task RunAsync(MemberPlan plan, CommandRun run)
@@ -44,6 +46,7 @@ internal static class InitCommand
             throw new UsageException("--if-needed cannot be used with --from: a member does not record which backup it came from");
         if (from is { IsCopy: true } && plan.Directory.Length > 0)
             AvoidUsedPorts(plan, run);
+        KeySpec? type = NewCas.ReadType(run, from);
         var setup = new MemberSetup(plan, run);
         using FileStream held = setup.Lock();
         MemberRecord? record = setup.ReadRecord();
@@ -54,16 +57,19 @@ internal static class InitCommand
         }
         await (ifNeeded && record is { Stage: not MemberStage.Preparing }
             ? setup.ConfirmUnchangedAsync(record, invitation: null)
-            : CreateAsync(plan, setup, record, from, run));
+            : CreateAsync(plan, setup, record, from, type, run));
     }
 
-    private static async Task CreateAsync(MemberPlan plan, MemberSetup setup, MemberRecord? record, BackupFlags? from, CommandRun run)
+    private static async Task CreateAsync(
+        MemberPlan plan, MemberSetup setup, MemberRecord? record, BackupFlags? from, KeySpec? type, CommandRun run)
     {
         MemberFolder folder = setup.Folder;
         var company = CompanyFlags.Read(run.Flags);
         if (company is not null && from is not null)
             throw new UsageException("--from keeps the backup's CAs; to change them, run etcdctl pki rotate --ca-request afterwards");
-        var cas = new NewCas(folder, company);
+        var cas = new NewCas(folder, company, type);
+        if (type.IsMlDsa())
+            cas.CheckMlDsa();
         setup.CheckNoSettings(record, "etcd init");
         setup.Tpm?.BindKey();
         // Random, so that two clusters from the same backup differ even at the same address.
@@ -72,7 +78,7 @@ internal static class InitCommand
         var self = new StoredMember(ClusterIdentity.InitialMemberId(urls ?? [], token)) { Name = plan.Name, PeerUrls = urls ?? [] };
         Dictionary<string, string> own = folder.OwnSettings();
         own["initial-cluster-token"] = token;
-        await using ClusterRestore? restore = from is null ? null : new ClusterRestore(from, folder, own, run);
+        await using ClusterRestore? restore = from is null ? null : new ClusterRestore(from, folder, own, run) { NewType = type };
         // First, because the next step stops the package's unused service and moves its store aside.
         if (restore is not null)
             await restore.OpenAsync(self);
@@ -87,6 +93,8 @@ internal static class InitCommand
         setup.WarnOfHostName();
         (ClusterAuthority authority, ClusterSettings shared) =
             restore is null ? (cas.Choose(), new ClusterSettings()) : await restore.PrepareAsync(plan.Name);
+        if (authority.HasMlDsa)
+            cas.CheckMlDsa();
         // The four members that make a cluster of five can join before any of them is promoted.
         shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
 
@@ -103,6 +111,8 @@ internal static class InitCommand
         restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);
         await setup.ReportChangeAsync(self.Id, restored: restore?.Result);
+        if (type.IsMlDsa())
+            run.Note($"note: {KeyTypes.ClientWarning}");
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
     }
 

@@ -77,6 +77,8 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         // A machine whose data is gone may join its own cluster again over its old settings.
         if (record is null or { Stage: MemberStage.Preparing } || !Folder.HasCaOf(invitation) || !Folder.Settings.Has("name", plan.Name))
             _setup.CheckNoSettings(record, "etcd join");
+        if (invitation.NeedsMlDsa)
+            MemberPlan.CheckMlDsa(plan.Name, Folder.MlDsaProblem);
         _setup.CheckNoData();
         _setup.Tpm?.BindKey();
         JoinResponse? welcome = null;
@@ -159,6 +161,8 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             Attempt = ByteString.CopyFromUtf8(attempt),
             TakesFiles = true,
             CanSeal = true,
+            AuthorityVersion = ClusterAuthority.Version,
+            MlDsaProblem = Folder.MlDsaProblem,
         };
         try
         {

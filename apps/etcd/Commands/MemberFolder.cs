@@ -52,6 +52,9 @@ internal sealed class MemberFolder
 
     public bool SealsKeys => FlagValues.ParseBool(Settings.Values.GetValueOrDefault(SharedSettings.SealKeys, "")) == true;
 
+    /// <inheritdoc cref="KeyTypes.FindMlDsaProblem"/>
+    public string MlDsaProblem => KeyTypes.FindMlDsaProblem(Settings.Values.GetValueOrDefault("tls-max-version", ""));
+
     public bool HasLog => LogFiles.Any();
 
     public IEnumerable<FileInfo> LogFiles =>
@@ -156,6 +159,7 @@ internal sealed class MemberFolder
         };
         DeletePairs();
         File.Delete(certificates.NextPeerKeyFile);
+        File.Delete(certificates.Server.NextKeyFile);
         certificates.Ensure(new CertificateIssuer(authority, lifetime, TimeProvider.System), memberId);
         if (authority.FindForbidden(EtcdRole.Server, ChosenHosts, TimeProvider.System.GetUtcNow()) is [_, ..] forbidden)
             _terminal.Error.WriteLine($"warning: the company's root does not vouch for {string.Join(", ", forbidden)}; see etcdctl doctor");

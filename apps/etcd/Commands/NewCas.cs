@@ -1,5 +1,8 @@
 using Etcd.Cli;
 using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Server.Boot;
@@ -9,10 +12,34 @@ namespace Etcd.App.Commands;
 /// <summary>The CAs of a new cluster. Under a company's root they wait in the member's folder between two runs of <c>etcd init</c>.
 /// </summary>
 /// <param name="company">Null for self-signed CAs.</param>
-internal sealed class NewCas(MemberFolder folder, CompanyFlags? company)
+/// <param name="type">Null for the default.</param>
+internal sealed class NewCas(MemberFolder folder, CompanyFlags? company, KeySpec? type)
 {
     /// <summary>While this copy of the request exists, the CAs beside it are kept.</summary>
     private string OpenRequest => Path.Combine(folder.Layout.AuthorityFolder, "request.csr");
+
+    public static Flag TypeFlag() => Flag.Text(KeyTypes.Flag, "", $"kind of the keys (default ecdsa-256): {KeyTypes.Choices}");
+
+    /// <returns>Null without that flag.</returns>
+    /// <exception cref="UsageException">It is malformed, or no CAs are made.</exception>
+    /// <exception cref="PkiException">This machine cannot make such a key.</exception>
+    public static KeySpec? ReadType(CommandRun run, BackupFlags? from)
+    {
+        if (run.Flags.Text(KeyTypes.Flag) is not [_, ..] text)
+            return null;
+        if (from is { MakesCas: false })
+            throw new UsageException("--from keeps the backup's CAs; add --new-cas, or run etcdctl pki rotate --key-type afterwards");
+        KeySpec type = KeyTypes.Parse(text) ?? throw new UsageException(KeyTypes.Malformed(text));
+        type.Check();
+        return type;
+    }
+
+    /// <exception cref="BootException">The member could not start with ML-DSA.</exception>
+    public void CheckMlDsa()
+    {
+        if (folder.MlDsaProblem is [_, ..] problem)
+            throw new BootException($"the member in {folder.Root} cannot use ML-DSA: {problem}", "then repeat this command");
+    }
 
     /// <summary>Writes nothing.</summary>
     /// <exception cref="BootException">The flags do not fit the folder.</exception>
@@ -20,8 +47,9 @@ internal sealed class NewCas(MemberFolder folder, CompanyFlags? company)
     {
         if (!File.Exists(OpenRequest))
         {
-            return company is not { Certificates.Length: > 0 } ? ClusterAuthority.Create(TimeProvider.System) : throw new BootException(
-                $"{folder.Root} has no open signing request", "run this where --ca-request has made it, with the same --dir");
+            return company is not { Certificates.Length: > 0 } ? ClusterAuthority.Create(TimeProvider.System, type)
+                : throw new BootException(
+                    $"{folder.Root} has no open signing request", "run this where --ca-request has made it, with the same --dir");
         }
         if (company is null)
         {
@@ -30,6 +58,12 @@ internal sealed class NewCas(MemberFolder folder, CompanyFlags? company)
                 $"add --ca-certificate SIGNED.pem,ROOT.pem; or give the request up: rm {ShellWord.Quote(OpenRequest)}");
         }
         CaSet cas = folder.ReadCas().Current;
+        if (type is not null && KeyTypes.NameOf(CaSet.TypeOf(cas.Client)) is var made && made != KeyTypes.NameOf(type))
+        {
+            throw new BootException(
+                $"the open signing request is for a key of the type {made}",
+                $"leave --key-type out; or give the request up: rm {ShellWord.Quote(OpenRequest)}");
+        }
         return new ClusterAuthority(company.Certificates.Length == 0 ? cas : cas with
         {
             Client = CompanyRequest.Complete(cas.Client, company.Certificates, folder.ChosenHosts, TimeProvider.System.GetUtcNow()),

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
@@ -20,6 +21,12 @@ internal sealed class ManagedRotation(Invocation invocation)
 
     // A round waits for members that do not respond, and for a few writes to each disk.
     private static readonly TimeSpan s_roundLimit = TimeSpan.FromSeconds(30);
+
+    private static readonly string[] s_keyNotes =
+    [
+        "root gets a key of the new type on each member at that member's next start, which ends copies of the old key",
+        "clients keep their keys; for one of the new type, run etcdctl client remove NAME and etcdctl client add NAME",
+    ];
 
     private readonly HashSet<string> _told = [];
     private int _stepsTold;
@@ -57,7 +64,7 @@ internal sealed class ManagedRotation(Invocation invocation)
         request.SkipMembers.AddRange(invocation.Flags.List("skip-members"));
         request.SkipClients = invocation.Flags.IsOn("skip-clients");
         (request.CaRequest, request.CaCertificate) = (Company is { RequestFile.Length: > 0 }, Company?.Certificates ?? "");
-        request.Generation = Company is not null ? 1 : request.Stolen || request.Retire ? -1 : 0;
+        Aim(request, request.Stolen || request.Retire ? -1 : 0);
         int staleRounds = 0;
         for (TimeSpan pause = s_firstPause; _stepsTold < LastStep;)
         {
@@ -65,7 +72,8 @@ internal sealed class ManagedRotation(Invocation invocation)
             if (response is not null)
             {
                 CheckUnderstood(request, response);
-                (_hasBegun, request.Generation) = (true, Company is null ? response.Generation : request.Generation);
+                _hasBegun = true;
+                Aim(request, response.Generation);
                 request.Stolen |= response.Stolen;
                 if (response.Step >= LastStep)
                     await ConfirmBackupAsync(settings);
@@ -101,6 +109,13 @@ internal sealed class ManagedRotation(Invocation invocation)
         }
     }
 
+    /// <summary>Generation 1 makes a member do nothing if it does not know the rest of the request.</summary>
+    private void Aim(RotateRequest request, long generation)
+    {
+        request.Generation = Company is null && request.Change is null ? generation : 1;
+        request.Change?.Generation = generation;
+    }
+
     /// <summary>With a new connection each time: the files of this very command change on the way.</summary>
     /// <returns>Null if the cluster is unavailable for the moment.</returns>
     private async Task<RotateResponse?> RoundAsync(ClientSettings settings, RotateRequest request)
@@ -133,7 +148,8 @@ internal sealed class ManagedRotation(Invocation invocation)
     /// <summary>An earlier release overlooks these fields, and reports success.</summary>
     private void CheckUnderstood(RotateRequest request, RotateResponse response)
     {
-        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire) || (Company is not null && !response.ForCompany))
+        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire) || (Company is not null && !response.ForCompany)
+            || (request.Change is not null && !response.HasChange))
         {
             throw new ExitException(
                 ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
@@ -147,6 +163,10 @@ internal sealed class ManagedRotation(Invocation invocation)
             return step < LastStep ? [] : [$"{all} show certificates of the present CA only; programs without it are cut off"];
         return step switch
         {
+            1 when response.PeersOnly => [$"step 1 of 4: {all} trust the old and the new CA of the peers"],
+            2 when response.PeersOnly => ["step 2 of 4: peers get their certificates from the new CA"],
+            3 when response.PeersOnly => ["step 3 of 4: the clients' CA stays, so clients need no new files and no restart"],
+            _ when response.PeersOnly => ["step 4 of 4: the old CA of the peers is dropped and its key deleted; the rotation is complete"],
             1 => [$"step 1 of 4: {all} trust the old and the new CAs"],
             2 when response.Stolen => ["step 2 of 4: peers get their certificates from the new CAs; no client is renewed"],
             2 => ["step 2 of 4: peers and clients get their certificates from the new CAs"],
@@ -155,6 +175,7 @@ internal sealed class ManagedRotation(Invocation invocation)
             _ =>
             [
                 .. NotesOf(response),
+                .. request.Change is null ? [] : s_keyNotes,
                 response.KeepsEarlierKey
                     ? $"step 4 of 4: {all} reject clients and peers of the old CAs; the rotation is complete"
                     : "step 4 of 4: the old CAs are dropped and their keys deleted"
@@ -194,6 +215,8 @@ internal sealed class ManagedRotation(Invocation invocation)
             foreach (string line in Describe(++_stepsTold, request, response))
                 Tell(line);
         }
+        if (request.Change is { PeersOnly: false } change && KeyTypes.Parse(change.KeyType).IsMlDsa())
+            Tell($"note: {KeyTypes.ClientWarning}");
         foreach (string note in response.Notes)
             Tell($"note: {note}");
         foreach (Obstacle skipped in response.Skipped)
@@ -209,7 +232,7 @@ internal sealed class ManagedRotation(Invocation invocation)
         string[] members =
             [.. response.WaitingFor.Concat(response.Skipped).Where(static one => one.IsMember).Select(static one => one.Name)];
         string command = request.Retire ? "etcdctl pki retire"
-            : response.Step < 2 && (Company is not null || request.SelfSigned) ? "repeat the command with"
+            : response.Step < 2 && (Company is not null || request.SelfSigned || request.Change is not null) ? "repeat the command with"
             : "etcdctl pki rotate";
         Tell($"to cut them off instead: {command}"
             + (members.Length > 0 ? $" --skip-members {ShellWord.Quote(string.Join(',', members))}" : "")

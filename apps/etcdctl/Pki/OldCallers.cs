@@ -18,14 +18,13 @@ internal static partial class OldCallers
     /// <returns>One warning for each such client, and for each member that cannot tell.</returns>
     public static async Task<IReadOnlyList<string>> FindAsync(Invocation invocation, ClusterLayout layout)
     {
-        (string newCa, IReadOnlyList<string> endpoints) = PkiCommands.Guard(() =>
+        (string newCa, (string Name, string Endpoint)[] members) = PkiCommands.Guard(() =>
         {
             using X509Certificate2 next = CertificateReader.ReadOne(InputFile.ReadText(layout.NextAuthority.Certificate));
-            return (SubjectName.FromDer(next.SubjectName).CommonName, Endpoints(invocation.Globals, layout));
+            return (SubjectName.FromDer(next.SubjectName).CommonName, FolderMembers.Find(invocation.Globals, layout));
         });
-        var files = new TlsFiles(
-            layout.Client.Certificate, layout.Client.Key, layout.ClientTrustFile, "", IsInsecureTransport: false, SkipsVerification: false);
-        string[][] found = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(invocation, endpoint, files.Load(), newCa)));
+        string[][] found =
+            await Task.WhenAll(members.Select(member => AskAsync(invocation, member.Endpoint, FolderMembers.TlsOf(layout), newCa)));
         return [.. found.SelectMany(static warnings => warnings).Distinct(StringComparer.Ordinal)];
     }
 
@@ -59,17 +58,6 @@ internal static partial class OldCallers
         }
         return [$"cannot tell which callers of {endpoint} still use the old CA: {problem}. --endpoints names other addresses"];
     }
-
-    private static IReadOnlyList<string> Endpoints(FlagSet flags, ClusterLayout layout) => flags.IsChanged("endpoints")
-        ? flags.List("endpoints")
-        : [.. layout.FindMembers()
-            .Select(member => Path.Combine(layout.MemberFolder(member), "etcd.conf"))
-            .Where(File.Exists)
-            .Select(static file => ClientUrl().Match(InputFile.ReadText(file)).Groups["url"].Value)
-            .Where(static url => url.Length > 0)];
-
-    [GeneratedRegex("""^ETCD_ADVERTISE_CLIENT_URLS=["']?(?<url>[^"',\s]+)""", RegexOptions.Multiline, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex ClientUrl();
 
     [GeneratedRegex(
         """^etcd_tls_caller_info\{address="(?<address>[^"]*)",common_name="(?<name>[^"]*)",issuer="(?<issuer>[^"]*)",side="client"\}""",

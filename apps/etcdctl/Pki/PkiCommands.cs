@@ -1,7 +1,9 @@
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Text;
 using Etcdctl.Cli;
 
@@ -31,6 +33,18 @@ internal static class PkiCommands
     {
         if (!OpenSslLibrary.IsPresent)
             throw new ExitException(ExitCode.Error, $"{OpenSslLibrary.Problem}\nhint: {OpenSslLibrary.Cure}");
+    }
+
+    /// <returns>Null without <c>--key-type</c>.</returns>
+    /// <exception cref="ExitException">It is malformed, or this machine cannot make such a key.</exception>
+    public static KeySpec? ReadKeyType(FlagSet flags)
+    {
+        if (!flags.IsChanged(KeyTypes.Flag))
+            return null;
+        string text = flags.Text(KeyTypes.Flag);
+        KeySpec type = KeyTypes.Parse(text) ?? throw Invocation.BadArguments(KeyTypes.Malformed(text));
+        Guard(type.Check);
+        return type;
     }
 
     /// <summary>Runs a job of the certificate library. Its errors end the program and print the cure.</summary>

@@ -17,11 +17,11 @@ internal static class RotateCommand
     private const string RestartGo = "restart members that run Go's etcd, one after the other: they read CAs only when they start";
     private const string RestartClients = "restart every client that runs: with the old ca.pem it rejects the members after stage 2";
 
-    private static readonly string[] s_folderFlags = ["out", "stage", "peers", "key-type", "ca-life", "life"];
+    private static readonly string[] s_folderFlags = ["out", "stage", "ca-life", "life"];
 
     public static Command Create() => new Command
     {
-        Use = "rotate [--stolen] [--out <dir> [--stage 1|2|3] [--peers]]",
+        Use = "rotate [--stolen | --peers] [--key-type <type>] [--out <dir> [--stage 1|2|3]]",
         Short = "Replaces the CA of a running cluster without an outage",
         Long = """
             Without --out, replaces the CAs of a cluster that etcd init has made, through all steps. It needs root. It waits for members
@@ -40,6 +40,9 @@ internal static class RotateCommand
             Most programs read their CA file only when they start. So the old CA signs the new one, and they go on accepting the
             members until etcdctl pki retire. With --stolen it does not, and a cluster of etcd init renews no client.
 
+            --peers --key-type ml-dsa-65 makes the members post-quantum among themselves, and --key-type ecdsa-256 takes that back.
+            With --out, give these flags to stage 1.
+
             Every stage may be interrupted and repeated. Without --stage it tells how far the rotation has come.
             """,
         Run = RunAsync,
@@ -47,9 +50,9 @@ internal static class RotateCommand
     [
         Flag.Text("out", "", "folder that pki up has written"),
         Flag.Number("stage", 0, "stage to carry out"),
-        Flag.Bool(
-            "peers", value: false, "with --stage 1: replace only the CA of the peers, or give them their own; clients are not affected"),
-        Flag.Text("key-type", "ecdsa-256", "kind of the new CA's key"),
+        Flag.Bool("peers", value: false, "replace only the CA of the peers, or give them their own; clients are not affected"),
+        Flag.Text(KeyTypes.Flag, "", $"kind of the new CAs' keys (default: as the old ones): {KeyTypes.Choices}"),
+        Flag.Bool("force", value: false, "without --out: move the clients' CA to ML-DSA, which cuts off the clients that lack it"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"),
         Flag.Bool("stolen", value: false, "the old CAs' keys may be stolen: leave no trust in them, which cuts off running clients"),
@@ -65,13 +68,26 @@ internal static class RotateCommand
         var request = new RotateRequest { Stolen = invocation.Flags.IsOn("stolen"), SelfSigned = invocation.Flags.IsOn(SelfSigned) };
         if (company is not null && (request.Stolen || request.SelfSigned))
             throw Invocation.BadArguments("--stolen and --self-signed wait for no signature; rotate with --ca-request afterwards");
+        KeySpec? type = PkiCommands.ReadKeyType(invocation.Flags);
         if (ManagedRotation.IsMeant(invocation, s_folderFlags))
-            return new ManagedRotation(invocation) { Company = company }.RunAsync(request);
-        return company is null && !request.SelfSigned ? RotateFolderAsync(invocation) : throw Invocation.BadArguments(
+        {
+            request.Change = ChangeOf(invocation.Flags, type);
+            return request.Change is { PeersOnly: true } && (request.Stolen || request.SelfSigned || company is not null)
+                ? throw Invocation.BadArguments("--peers leaves the clients' CA, so it excludes --stolen and the flags of a company's root")
+                : new ManagedRotation(invocation) { Company = company }.RunAsync(request);
+        }
+        return company is null && !request.SelfSigned ? RotateFolderAsync(invocation, type) : throw Invocation.BadArguments(
             "--ca-request, --ca-certificate and --self-signed are for a cluster that etcd init has made; source root's etcdctl.env");
     }
 
-    private static async Task RotateFolderAsync(Invocation invocation)
+    private static CaChange? ChangeOf(FlagSet flags, KeySpec? type) => type is null && !flags.IsOn("peers") ? null : new CaChange
+    {
+        PeersOnly = flags.IsOn("peers"),
+        KeyType = type is null ? "" : KeyTypes.NameOf(type),
+        IsForced = flags.IsOn("force"),
+    };
+
+    private static async Task RotateFolderAsync(Invocation invocation, KeySpec? type)
     {
         FlagSet flags = invocation.Globals;
         string directory = flags.Text("out");
@@ -90,13 +106,17 @@ internal static class RotateCommand
         bool asks = stage is 0 or 3 && rotation.ReplacesClientAuthority
             && PkiCommands.Guard(() => rotation.Completed) == RotationStage.Reissued;
         IReadOnlyList<string> warnings = asks ? await OldCallers.FindAsync(invocation, layout) : [];
+        if (stage is 1 or 2 && PkiCommands.Guard(() => rotation.BringsMlDsa(stage == 1 ? type : null)))
+            warnings = await FolderMembers.CheckMlDsaAsync(invocation, layout);
+        if (stage == 1 && type.IsMlDsa() && (!flags.IsOn("peers") || rotation.ReplacesClientAuthority))
+            warnings = [.. warnings, KeyTypes.ClientWarning];
         PkiCommands.Guard(() =>
         {
             bool hadClients = rotation.ReplacesClientAuthority, wasShared = layout.SharesAuthority;
             IReadOnlyList<SetupAction> actions = stage switch
             {
                 0 => [],
-                1 => Begin(rotation, flags),
+                1 => rotation.Begin(flags.IsOn("peers"), type, flags.Duration("ca-life")),
                 2 => rotation.Reissue(flags.Duration("life")),
                 3 => rotation.DropOld(),
                 _ => throw Invocation.BadArguments("--stage is 1, 2 or 3"),
@@ -107,12 +127,6 @@ internal static class RotateCommand
             SetupReport.Print(invocation, actions, next, warnings);
             return 0;
         });
-    }
-
-    private static IReadOnlyList<SetupAction> Begin(CaRotation rotation, FlagSet flags)
-    {
-        (KeySpec key, TimeSpan life) = (UpCommand.ParseKey(flags.Text("key-type")), flags.Duration("ca-life"));
-        return flags.IsOn("peers") ? rotation.TrustNewPeerAuthority(key, life) : rotation.TrustBoth(key, life);
     }
 
     /// <summary>What the operator does after the stage that is complete.</summary>

@@ -31,23 +31,11 @@ internal static class UpCommand
         Flag.Text("token", "etcd-cluster", "initial cluster token"),
         Flag.Text(
             "client-name", "root", "common name of the client certificate, i.e. the user it stands for; further names go to clients/NAME"),
-        Flag.Text("key-type", "ecdsa-256", "kind of new keys: ecdsa-256, ecdsa-384, ecdsa-521, ed25519, rsa-2048 … rsa-8192"),
+        Flag.Text(KeyTypes.Flag, "ecdsa-256", $"kind of new keys: {KeyTypes.Choices}"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of certificates"),
         Flag.Duration("renew-before", TimeSpan.FromHours(720), "renew certificates with less left than this"),
         Flag.Bool("force", value: false, "make new keys and certificates, replace edited files"));
-
-    /// <summary>Reads <c>rsa-4096</c>.</summary>
-    /// <exception cref="ExitException">The text does not have that form.</exception>
-    public static KeySpec ParseKey(string text)
-    {
-        if (text == "ed25519")
-            return new KeySpec(text, 256);
-        string[] parts = text.Split('-');
-        return parts.Length == 2 && int.TryParse(parts[1], out int bits)
-            ? new KeySpec(parts[0], bits)
-            : throw Invocation.BadArguments($"--key-type {text}: write it like ecdsa-256, rsa-2048 or ed25519");
-    }
 
     private static Task RunAsync(Invocation invocation)
     {
@@ -71,7 +59,7 @@ internal static class UpCommand
                 AuthorityLife = flags.Duration("ca-life"),
                 CertificateLife = flags.Duration("life"),
                 RenewBefore = flags.Duration("renew-before"),
-                Key = ParseKey(flags.Text("key-type")),
+                Key = PkiCommands.ReadKeyType(flags) ?? KeySpec.Default,
                 IsForced = flags.IsOn("force"),
             };
             IReadOnlyList<SetupAction> actions = new ClusterSetup(TimeProvider.System, PkiCommands.LogOf(invocation.Terminal)).Apply(plan);

@@ -28,6 +28,8 @@ internal sealed class ManagedCluster
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_patience = TimeSpan.FromSeconds(90);
 
+    private static readonly string[] s_keyTypes = ["", "ecdsa-256", "ecdsa-384", "ecdsa-521"];
+
     private readonly World _world;
     private readonly SimRandom _chance;
     private readonly SimProcess _process;
@@ -190,7 +192,7 @@ internal sealed class ManagedCluster
     {
         string url = _world.UrlOf(machine);
         var request = new JoinRequest { Token = token, Name = name, PeerUrls = { url }, Attempt = ByteString.CopyFromUtf8(url) };
-        request.CanSeal = true;
+        (request.CanSeal, request.AuthorityVersion) = (true, ClusterAuthority.Version);
         SimMember target = _world.Network.At($"https://{_chance.Pick(Invitation.Parse(token).Addresses)}")!;
         CallAnswer<JoinResponse> answer = await _world.ClientNetwork.CallAsync(process, target, _ => DecideAsync(), s_patience / 9);
         _world.Note(process, $"{url} joins as {name} at {target.Name} → {answer.Fate} {answer.Value?.Outcome} {answer.Value?.Error}");
@@ -211,22 +213,29 @@ internal sealed class ManagedCluster
     {
         var company = new TestCompany(_world.Began);
         var signing = SimRandom.For(_world.Plan.Seed, "company");
+        var changing = SimRandom.For(_world.Plan.Seed, "key types");
         do
         {
             await _world.PauseAsync(_process, _chance.Between(s_pause, s_pause * 20));
             CompanyRounds? signer = signing.Chance(4000) ? new(company, _world.Began) : null;
+            // Any type but the default makes the members replace their keys, as ML-DSA does.
+            CaChange? change = signer is null && changing.Chance(5000)
+                ? new() { PeersOnly = changing.Chance(7000), KeyType = changing.Pick(s_keyTypes) }
+                : null;
             long goal = 0;
             RotateResponse? round;
             do
             {
                 await _world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 2));
                 round = await CallAsync(_process, (life, shown) => life.Managed.Services.Rotation.RunAsync(
-                    signer?.Complete(RequestAt(life, goal)) ?? RequestAt(life, goal), shown, default));
+                    signer?.Complete(RequestAt(life, goal, change)) ?? RequestAt(life, goal, change), shown, default));
                 signer?.Sign(round);
                 _world.Note(_process, $"pki rotate → {round}");
                 (_lastRound, goal) = (round ?? _lastRound, round?.Generation ?? goal);
             }
             while (round?.Step != Rotation.Done);
+            if (round.PeersOnly)
+                _world.Reached.Add("peers' CA rotated alone");
             _world.Reached.Add(_world.LoadIsOver ? "CAs rotated after the faults" : $"CAs rotated with {_world.Members.Count} members");
         }
         while (!_world.LoadIsOver);
@@ -234,9 +243,10 @@ internal sealed class ManagedCluster
     }
 
     /// <summary>When the load is over nobody replaces a lost member any more, so it is skipped.</summary>
-    private RotateRequest RequestAt(ManagedLife life, long goal) => new()
+    private RotateRequest RequestAt(ManagedLife life, long goal, CaChange? change) => new()
     {
         Generation = goal,
+        Change = change is null ? null : new(change) { Generation = goal },
         SelfSigned = true,
         SkipMembers =
         {

@@ -11,11 +11,14 @@ namespace Etcd.Enrollment.Access;
 internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, string? Root)
 {
     /// <summary>Of <see cref="MemberCertificates.NextPeerKeyFile"/>; null if there is none.</summary>
-    private string? NextPeer { get; init; }
+    public string? NextPeer { get; private init; }
+
+    public ListEntry MemberEntry =>
+        new(IssuedList.OwnerOf(Holder.Member("", MemberId)), $"{Peer}+{Server}{(NextPeer is null ? "" : "+")}{NextPeer}");
 
     public IEnumerable<ListEntry> Entries =>
     [
-        new(IssuedList.OwnerOf(Holder.Member("", MemberId)), $"{Peer}+{Server}{(NextPeer is null ? "" : "+")}{NextPeer}"),
+        MemberEntry,
         .. Root is null ? [] : new[] { new ListEntry(IssuedList.OwnerOf(Holder.Operator(MemberId)), Root) },
     ];
 
@@ -28,7 +31,7 @@ internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, strin
             memberId, IssuedList.NameOf(peer.PublicKey), IssuedList.NameOf(server.PublicKey),
             root is not null && Holder.Of(root) == Holder.Operator(memberId) ? IssuedList.NameOf(root.PublicKey) : null)
         {
-            NextPeer = files.Files.Protection.Seals ? ReadNextPeer(files) : null,
+            NextPeer = ReadNextPeer(files),
         };
     }
 
@@ -39,7 +42,7 @@ internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, strin
     {
         try
         {
-            using PrivateKey? key = files.Files.Exists(files.NextPeerKeyFile) ? files.Files.ReadOrCreateKey(files.NextPeerKeyFile) : null;
+            using PrivateKey? key = files.Files.Exists(files.NextPeerKeyFile) ? files.Files.ReadKey(files.NextPeerKeyFile) : null;
             return key is null ? null : IssuedList.NameOf(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _));
         }
         catch (PkiException)

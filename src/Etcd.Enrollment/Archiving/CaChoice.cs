@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Boot;
@@ -26,6 +27,9 @@ internal sealed class CaChoice(TimeProvider clock)
 
     public bool MakesNew { get; init; }
 
+    /// <summary>Of new CAs; null for the default.</summary>
+    public KeySpec? NewType { get; init; }
+
     /// <summary>A folder with the operator's copy of the CAs; empty for none.</summary>
     public string CopyFolder { get; init; } = "";
 
@@ -42,7 +46,7 @@ internal sealed class CaChoice(TimeProvider clock)
     public RestoredCas Choose(ArchivedSetup? setup)
     {
         if (MakesNew)
-            return new(ClusterAuthority.Create(clock), "new; `etcdctl client add NAME` gives a client its new files");
+            return new(ClusterAuthority.Create(clock, NewType), "new; `etcdctl client add NAME` gives a client its new files");
         RestoredCas kept = CopyFolder.Length > 0 ? FromCopy(CopyFolder, setup) with { WereSealed = IsCopySealed() }
             : setup is { Authority.Length: > 0 }
                 ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
@@ -71,7 +75,7 @@ internal sealed class CaChoice(TimeProvider clock)
     {
         ClusterAuthority authority = Read(CopiedCas);
         return setup is null ? new(authority, $"from {folder}; the backup cannot confirm that they are its cluster's newest")
-            : authority.Trusted.Any(set => setup.CaPin.Span.SequenceEqual(set.Client.Pin))
+            : authority.Trusted.Any(set => setup.CaPin.Span.SequenceEqual(set.Client.Pin) && set.Generation >= setup.PeerCaGeneration)
                 ? new(authority, $"from {folder}; clients keep their files")
             : throw new BootException(
                 $"{folder} does not have the cluster's last CAs: it is from before a rotation, or from another cluster",

@@ -40,6 +40,7 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
             List = { ReplicatedList.LinesIn(auth) },
             Users = { auth.Users.Keys.Order(StringComparer.Ordinal) },
             CaLineage = CaNames.LineageOf(ca),
+            PeerCaGeneration = authority.Current.HasNewerPeerCa ? authority.Current.Generation : 0,
         }.ToByteArray();
         (_auth, _authority, _withPrivateKeys) = (auth, authority, withPrivateKeys);
         return payload.AsSpan().SequenceEqual(_payload) ? _payload : _payload = payload;

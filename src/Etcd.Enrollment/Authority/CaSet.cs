@@ -7,7 +7,7 @@ using Etcd.Pki.Names;
 
 namespace Etcd.Enrollment.Authority;
 
-/// <summary>The two CAs that are made, and replaced, together.</summary>
+/// <summary>The two CAs that sign at the same time. A rotation replaces both, or that of the peers.</summary>
 /// <param name="Client">Signs the certificates of clients, and those that members show to clients.</param>
 /// <param name="Peer">Signs peer certificates and nothing else.</param>
 public sealed record CaSet(Ca Client, Ca Peer)
@@ -15,14 +15,13 @@ public sealed record CaSet(Ca Client, Ca Peer)
     private static readonly TimeSpan s_life = TimeSpan.FromDays(3650);
 
     /// <summary>1 for a cluster's first CAs, and one more with each rotation.</summary>
-    public long Generation
-    {
-        get
-        {
-            using X509Certificate2 certificate = Client.ReadCertificate();
-            return CaNames.GenerationOf(certificate) ?? 1;
-        }
-    }
+    public long Generation => Math.Max(ClientGeneration, GenerationOf(Peer));
+
+    /// <summary>That of the last rotation that has replaced the clients' CA.</summary>
+    internal long ClientGeneration => GenerationOf(Client);
+
+    /// <summary>The rotation that made this set has replaced only the peers' CA.</summary>
+    internal bool HasNewerPeerCa => GenerationOf(Peer) > ClientGeneration;
 
     internal CaKind Kind
     {
@@ -33,15 +32,24 @@ public sealed record CaSet(Ca Client, Ca Peer)
         }
     }
 
+    /// <inheritdoc cref="KeyTypes.Under"/>
+    internal static KeySpec TypeOf(Ca ca)
+    {
+        using X509Certificate2 certificate = ca.ReadCertificate();
+        return KeyTypes.Under(certificate);
+    }
+
     /// <param name="predecessor">Null for a new cluster.</param>
-    internal static CaSet Create(CaSet? predecessor, TimeProvider clock)
+    /// <param name="type">Null for that of each CA's predecessor.</param>
+    internal static CaSet Create(CaSet? predecessor, TimeProvider clock, KeySpec? type = null, bool peersOnly = false)
     {
         long generation = (predecessor?.Generation ?? 0) + 1;
-        return new CaSet(NewCa("CA", predecessor?.Client, signsCas: true), NewCa("peer CA", predecessor?.Peer, signsCas: false));
+        Ca client = peersOnly ? predecessor!.Client : NewCa("CA", predecessor?.Client, signsCas: true);
+        return new CaSet(client, NewCa("peer CA", predecessor?.Peer, signsCas: false));
 
         Ca NewCa(string kind, Ca? old, bool signsCas)
         {
-            using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
+            using PrivateKey key = PrivateKey.Generate(type ?? (old is null ? KeySpec.Default : TypeOf(old)));
             using X509Certificate2? before = old?.ReadCertificate();
             DateTimeOffset now = clock.GetUtcNow();
             var subject = new SubjectName
@@ -54,5 +62,11 @@ public sealed record CaSet(Ca Client, Ca Peer)
             string pem = ClusterCertificates.SelfSign(subject, key, signsCas, now - CertificateIssuer.Backdate, now + s_life);
             return new Ca(pem, key.ToPem());
         }
+    }
+
+    private static long GenerationOf(Ca ca)
+    {
+        using X509Certificate2 certificate = ca.ReadCertificate();
+        return CaNames.GenerationOf(certificate) ?? 1;
     }
 }

@@ -1,10 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
+using Etcd.Protocol.Certificates;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -13,9 +16,12 @@ namespace Etcd.Enrollment.Authority;
 public sealed record ClusterAuthority
 {
     /// <summary>The latest version of its text. The earliest one that can hold it is written.</summary>
-    internal const int Version = 3;
+    internal const int Version = 4;
 
-    private const string Magic = "etcd-authority", RequestStep = "request";
+    /// <summary>The first version that has ML-DSA, and a CA of the peers that is newer than that of the clients.</summary>
+    internal const int KeyTypeVersion = 4;
+
+    private const string Magic = "etcd-authority", RequestStep = "request", LastLine = "end\n";
     private const string CompanyLabel = "COMPANY CERTIFICATE", NextCompanyLabel = "NEXT COMPANY CERTIFICATE";
 
     /// <summary>A kept CA stops signing this long before it expires, or all clients would be cut off with those that need it.</summary>
@@ -51,13 +57,23 @@ public sealed record ClusterAuthority
         ClientCas + string.Concat(Trusted.Where(static set => set.Peer != set.Client).Select(static set => set.Peer.CertificatePem));
 
     /// <summary>The version that a member must read to take part in a rotation from here.</summary>
-    internal int NeededVersion => AwaitsCompany || Trusted.Any(static set => set.Client.Company is not null) ? 3 : 2;
+    internal int NeededVersion => HasMlDsa || Trusted.Any(static set => set.HasNewerPeerCa) ? KeyTypeVersion
+        : AwaitsCompany || Trusted.Any(static set => set.Client.Company is not null) ? 3
+        : 2;
+
+    /// <summary>A member must support ML-DSA to have these CAs.</summary>
+    internal bool HasMlDsa => Trusted.SelectMany(static set => new[] { set.Client, set.Peer }).Append(Bridge.Kept)
+        .Any(static ca => ca is not null && CaSet.TypeOf(ca).IsMlDsa());
+
+    /// <summary>A rotation is under way, and it leaves the clients' CA as it is.</summary>
+    internal bool ReplacesPeersOnly => Next is { HasNewerPeerCa: true };
 
     private string ClientCas =>
         string.Concat(Trusted.Select(static set => set.Client).Append(Bridge.Kept).Select(static ca => ca?.CertificatePem).Distinct());
 
     /// <summary>The CAs of a new cluster.</summary>
-    public static ClusterAuthority Create(TimeProvider clock) => new(CaSet.Create(predecessor: null, clock));
+    /// <param name="type">Null for the default.</param>
+    public static ClusterAuthority Create(TimeProvider clock, KeySpec? type = null) => new(CaSet.Create(predecessor: null, clock, type));
 
     /// <summary>Reads what <see cref="ToText"/> wrote.</summary>
     /// <exception cref="PkiException">The text is damaged, or of a later version.</exception>
@@ -65,14 +81,15 @@ public sealed record ClusterAuthority
     {
         if (text.Split('\n', 2)[0].TrimEnd().Split(' ') is not [Magic, var version, .. var rest])
             throw new PkiException($"it does not begin with \"{Magic}\"");
-        if (version is not ("1" or "2" or "3"))
+        if (version is not ("1" or "2" or "3" or "4"))
             throw new PkiException($"its format has version {version}, and this release reads up to version {Version}");
         bool awaits = rest is [RequestStep];
         int step = awaits ? 1 : rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1, inSets = step == 0 ? 4 : 8;
         ILookup<string, PemBlock> parts =
             PemBlock.ReadAll(text).ToLookup(static block => block.Label is CompanyLabel or NextCompanyLabel ? block.Label : "");
         string[] blocks = [.. parts[""].Select(static block => PemBlock.Write(block.Label, block.Bytes))];
-        string found = awaits || parts.Count > 1 ? "3" : blocks.Length > inSets ? "2" : "1";
+        string found = text.TrimEnd().EndsWith($"\n{LastLine.TrimEnd()}", StringComparison.Ordinal) ? "4"
+            : awaits || parts.Count > 1 ? "3" : blocks.Length > inSets ? "2" : "1";
         if (step < 0 || blocks.Length < inSets || found != version)
             throw new PkiException("it is cut off or damaged");
         bool hasKept = blocks.Length >= inSets + 2 && blocks[^1].Contains("PRIVATE KEY", StringComparison.Ordinal);
@@ -114,7 +131,7 @@ public sealed record ClusterAuthority
         IEnumerable<Ca> cas = Trusted.SelectMany(static set => new[] { set.Client, set.Peer });
         return $"{Magic} {version} {(AwaitsCompany ? RequestStep : s_stepNames[(int)Step])}\n"
             + string.Concat(cas.Select(static ca => ca.CertificatePem + ca.KeyPem)) + Bridge.Text
-            + CompanyText(Current, CompanyLabel) + CompanyText(Next, NextCompanyLabel);
+            + CompanyText(Current, CompanyLabel) + CompanyText(Next, NextCompanyLabel) + (version >= 4 ? LastLine : "");
 
         static string CompanyText(CaSet? set, string label) =>
             string.Concat(PemBlock.ReadAll(set?.Client.Company?.Pem ?? "").Select(block => PemBlock.Write(label, block.Bytes)));
@@ -134,12 +151,18 @@ public sealed record ClusterAuthority
         : this;
 
     /// <summary>The CAs after a move of the rotation; the same for one that waits.</summary>
-    internal ClusterAuthority After(RotationMove move, TimeProvider clock) => move switch
+    /// <param name="change">Decides which CAs a new rotation makes.</param>
+    internal ClusterAuthority After(RotationMove move, TimeProvider clock, CaChange? change = null) => move switch
     {
         RotationMove.RemoveBridge => this with { Bridge = Bridge.None },
-        RotationMove.TrustNewCas => new(Current, CaSet.Create(Current, clock), RotationStep.Trust) { Bridge = Bridge },
+        RotationMove.TrustNewCas =>
+            new(Current, CaSet.Create(Current, clock, RequestedChange.KeyOf(change), change is { PeersOnly: true }), RotationStep.Trust)
+            {
+                Bridge = Bridge,
+            },
         RotationMove.MoveCallers => new(Current, Next, RotationStep.Callers) { Bridge = Bridge },
         RotationMove.MoveServers => new(Current, Next, RotationStep.Servers) { Bridge = Bridge },
+        RotationMove.MoveServersWithBridge when ReplacesPeersOnly => After(RotationMove.MoveServers, clock),
         RotationMove.MoveServersWithBridge =>
             new(Current, Next, RotationStep.Servers) { Bridge = Bridge.Extend(Current.Client, Next!.Client) },
         RotationMove.DropOldCas => new(Next!) { Bridge = Bridge },

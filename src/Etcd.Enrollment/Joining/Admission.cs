@@ -157,9 +157,13 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         {
             throw new JoinException($"the name constraints of the company's root forbid {host}", "give --address one that they permit");
         }
+        const string Upgrade = "upgrade etcd on that machine, and repeat the command";
+        if (authority.NeededVersion >= ClusterAuthority.KeyTypeVersion && request.AuthorityVersion < authority.NeededVersion)
+            throw new JoinException($"{request.Name} runs an earlier release, which cannot read the cluster's CAs", Upgrade);
+        if (authority.HasMlDsa)
+            MemberPlan.CheckMlDsa(request.Name, request.MlDsaProblem);
         if (request.CanSeal)
             return;
-        const string Upgrade = "upgrade etcd on that machine, and repeat the command";
         if (_inviter.NewcomersSeal)
             throw new JoinException("the cluster seals its keys, and the new member's release would store them in plain text", Upgrade);
         // The same release has brought both features.

@@ -8,7 +8,8 @@ namespace Etcd.Enrollment.Joining;
 
 /// <summary>What a token says (docs/formats/joining.md#tokens). No member stores it.</summary>
 /// <remarks><code>
-/// "etcd1-" base64url( kind 1 │ expiry 8 │ cluster 8 │ replaced 8 │ secret 16 │ pin 32 │ name │ count 1 │ addresses │ MAC 16 │ CRC 4 )
+/// "etcd1-" base64url( kind 1 │ expiry 8 │ cluster 8 │ replaced 8 │ secret 16 │ pin 32 │ name │ count 1 │ addresses
+///                     │ flags 0 or 1 │ MAC 16 │ CRC 4 )
 /// </code></remarks>
 /// <param name="Pin">SHA-256 of the peer CA's public key.</param>
 /// <param name="Addresses"><c>host:port</c> of members' peer listeners.</param>
@@ -20,13 +21,17 @@ internal sealed record Invitation(
 
     private const string Family = "etcd";
     private const int MacBytes = 16, ChecksumBytes = 4;
-    private const byte JoinKind = 1, RejoinKind = 2;
+    private const byte JoinKind = 1, RejoinKind = 2, MlDsaFlag = 1;
 
     /// <summary>The member whose place the new one takes; 0 for none.</summary>
     public ulong ReplacedId { get; init; }
 
     /// <summary>A member has asked for it to replace itself. It works only with that member's certificate.</summary>
     public bool IsRejoin { get; init; }
+
+    /// <summary>The cluster has CAs of ML-DSA. A machine without it could not even finish the handshake in which a member would say so.
+    /// </summary>
+    public bool NeedsMlDsa { get; init; }
 
     /// <summary>Raft accepts an id once, so a token can be used once.</summary>
     /// <remarks>A member has no name in the cluster until it starts, so its id shows whose it is:
@@ -59,6 +64,7 @@ internal sealed record Invitation(
             {
                 ReplacedId = replaced,
                 IsRejoin = kind == RejoinKind,
+                NeedsMlDsa = reader.BaseStream.ReadByte() is > 0 and var flags && (flags & MlDsaFlag) != 0,
             };
         }
         catch (Exception malformed) when (malformed is IOException or FormatException or ArgumentOutOfRangeException)
@@ -87,6 +93,8 @@ internal sealed record Invitation(
         writer.Write(checked((byte)Addresses.Count));
         foreach (string address in Addresses)
             writer.Write(address);
+        if (NeedsMlDsa)
+            writer.Write(MlDsaFlag);
         writer.Write(Mac(key, bytes.ToArray()));
         writer.Write(Crc32C.Compute(bytes.ToArray()));
         return Prefix + Base64Url.EncodeToString(bytes.ToArray());

@@ -73,11 +73,13 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
                 "no other member has an https peer URL at which the new one could join",
                 "check the peer URLs in `etcdctl member list`, and correct them with `etcdctl member update`");
         }
-        Ca ca = (await AuthorityFolder.ReadAsync(caDirectory, Files)).SignerOf(EtcdRole.Peer);
+        ClusterAuthority authority = await AuthorityFolder.ReadAsync(caDirectory, Files);
+        Ca ca = authority.SignerOf(EtcdRole.Peer);
         var invitation = new Invitation(name, expires, member.ClusterId, SecureRandom.GetBytes(Invitation.SecretBytes), ca.Pin, addresses)
         {
             ReplacedId = replacedId,
             IsRejoin = isRejoin,
+            NeedsMlDsa = authority.HasMlDsa,
         };
         return invitation.ToToken(ca.DeriveKey(Invitation.KeyPurpose));
     }

@@ -36,7 +36,9 @@ internal static class JoinChannel
     {
         using PrivateKey key = PrivateKeyReader.Read(pair.Files.ReadSecretText(pair.KeyFile));
         using X509Certificate2 certificate = CertificateReader.ReadOne(InputFile.ReadText(pair.CertificateFile));
-        return key.CreateTlsContext(certificate, []);
+        return key.Matches(certificate.PublicKey)
+            ? key.CreateTlsContext(certificate, [])
+            : throw new PkiException($"{pair.KeyFile} is not the key of {pair.CertificateFile}", "the member renews that certificate soon");
     }
 
     public static async Task SendAsync(Stream stream, IMessage message, CancellationToken cancellationToken)

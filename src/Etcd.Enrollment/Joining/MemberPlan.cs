@@ -60,6 +60,14 @@ public sealed class MemberPlan
         }
     }
 
+    /// <param name="problem">See <see cref="KeyTypes.FindMlDsaProblem"/>.</param>
+    /// <exception cref="JoinException">There is one.</exception>
+    internal static void CheckMlDsa(string name, string problem)
+    {
+        if (problem.Length > 0)
+            throw new JoinException($"the cluster uses ML-DSA, and {name} cannot: {problem}", "then repeat this command, with the same token");
+    }
+
     /// <exception cref="JoinException">A part is missing or malformed.</exception>
     internal ClusterMember Check()
     {

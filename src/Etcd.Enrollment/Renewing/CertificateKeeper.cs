@@ -33,6 +33,9 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     /// <summary>Why the last check failed, with the fix; null if it did not.</summary>
     public RenewalFailure? Failure => _failure;
 
+    /// <inheritdoc cref="MemberPki.TlsMaxVersion"/>
+    internal string TlsMaxVersion { get; init; } = "";
+
     /// <summary>Null until this member's certificates have been read.</summary>
     internal OwnKeys? Keys => _keys;
 

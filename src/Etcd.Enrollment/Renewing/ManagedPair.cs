@@ -11,7 +11,8 @@ using Etcd.Pki.Rotating;
 namespace Etcd.Enrollment.Renewing;
 
 /// <summary>A certificate and its key, which a member keeps valid.</summary>
-/// <remarks>The key stays, so a renewal is the rename of one file, and no reader finds a pair that does not match.</remarks>
+/// <remarks>The key stays, so a renewal is the rename of one file, and no reader finds a pair that does not match. Only a CA
+/// of another type brings a new key.</remarks>
 /// <param name="Name">The common name.</param>
 /// <param name="Hosts">What it must cover. Further ones that it has are kept, unless <see cref="HasAllHosts"/>.</param>
 public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string KeyFile, string Name, IReadOnlyList<string> Hosts)
@@ -24,6 +25,9 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
 
     /// <summary>The member's own address and the names that the operator has added, without those that every member gets.</summary>
     internal IEnumerable<string> ChosenHosts => Hosts.Where(static (host, i) => i == 0 || host is not ("127.0.0.1" or "localhost"));
+
+    /// <summary>Has a new key until it replaces the one in <see cref="KeyFile"/>.</summary>
+    internal string NextKeyFile => KeyFile + ".next";
 
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
@@ -45,8 +49,48 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     /// <exception cref="PkiException">A file cannot be read or written, or the clock is far off.</exception>
     internal string? Ensure(CertificateIssuer issuer, ulong memberId)
     {
+        using X509Certificate2 ca = issuer.Authority.SignerOf(Role, issuer.Now).ReadCertificate();
+        using PrivateKey key = Files.ReadOrCreateKey(KeyFile, KeyTypes.Under(ca));
+        // Root's key is in use by the command that drives the rotation, so it waits for the member's next start.
+        if (Role != EtcdRole.Client && KeyTypes.MustReplace(key, ca))
+        {
+            // The certificate goes first: it may fail for lack of room, and the rename cannot.
+            using PrivateKey next = EnsureNextKey(ca);
+            Certify(next, issuer, memberId);
+            lock (AuthorityFolder.Lock)
+                Files.Rename(NextKeyFile, KeyFile);
+            return $"its CA needs a key of the type {KeyTypes.NameOf(KeyTypes.Under(ca))}";
+        }
+        string? reason = Certify(key, issuer, memberId);
+        if (Role == EtcdRole.Peer)
+            PrepareFor(issuer.Authority.Trusted[^1].Peer, key);
+        return reason;
+    }
+
+    /// <summary>Makes the next key a step before it is used, and deletes that of a rotation which another has superseded.</summary>
+    private void PrepareFor(Ca newest, PrivateKey key)
+    {
+        using X509Certificate2 ca = newest.ReadCertificate();
+        if (KeyTypes.MustReplace(key, ca))
+            EnsureNextKey(ca).Dispose();
+        else if (!Files.Protection.Seals && Files.Exists(NextKeyFile))
+            Files.Delete(NextKeyFile);
+    }
+
+    private PrivateKey EnsureNextKey(X509Certificate2 ca)
+    {
+        PrivateKey next = Files.ReadOrCreateKey(NextKeyFile, KeyTypes.Under(ca));
+        if (!KeyTypes.MustReplace(next, ca))
+            return next;
+        next.Dispose();
+        Files.CreateKey(NextKeyFile, KeyTypes.Under(ca));
+        return Files.ReadKey(NextKeyFile);
+    }
+
+    /// <inheritdoc cref="Ensure"/>
+    private string? Certify(PrivateKey key, CertificateIssuer issuer, ulong memberId)
+    {
         using X509Certificate2? old = ReadCertificate();
-        using PrivateKey key = Files.ReadOrCreateKey(KeyFile);
         // Java, GnuTLS and OpenSSL can take a common name for a host name, and apply the constraints to it.
         string name = issuer.Authority.CompanyOf(Role, issuer.Now) is { HasNameConstraints: true } ? "" : Name;
         var holder = Holder.Member(name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);

@@ -19,9 +19,9 @@ public sealed record MemberCertificates(ManagedPair Server, ManagedPair Peer, st
         new(EtcdRole.Client, root.Certificate, Files.Protection.Seals ? root.SealedKey : root.Key, "root", []) { Files = Files },
     ];
 
-    /// <summary>The successor of a peer key that was once stored in plain text. It is on the cluster's list before it is used, because a
-    /// start may need the other members for a repair or a rejoin.</summary>
-    internal string NextPeerKeyFile => Peer.KeyFile + ".next";
+    /// <summary>The successor of a peer key that was once stored in plain text, or is of another type than the next CA. It is on the
+    /// cluster's list before it is used, because the other members would reject it.</summary>
+    internal string NextPeerKeyFile => Peer.NextKeyFile;
 
     internal PairPath? RootPath => OperatorFolder is null ? null : new PairPath(Path.Combine(OperatorFolder, "client"));
 

@@ -3,6 +3,7 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
@@ -71,8 +72,11 @@ public sealed class AuthorityExchange(
             Now = clock.GetUtcNow().ToUnixTimeMilliseconds(),
             Version = ClusterAuthority.Version,
             ServerHosts = { keeper.ServerHosts },
+            MlDsaProblem = KeyTypes.FindMlDsaProblem(keeper.TlsMaxVersion),
         };
-        if (authority is { Step: RotationStep.Callers })
+        if (authority is { Step: RotationStep.Trust } && CaSet.TypeOf(authority.Next!.Peer) != CaSet.TypeOf(authority.Current.Peer))
+            await AddKeysAsync(report);
+        if (authority is { Step: RotationStep.Callers, ReplacesPeersOnly: false })
         {
             visits.AskToReconnect(renewed, authority.Next!.Client.Subject);
             report.Visits.AddRange(visits.Report(authority.Next.Client.Subject, gate.IsRemoved));
@@ -128,19 +132,41 @@ public sealed class AuthorityExchange(
     private async Task<bool> IsAgreedAsync(string offered, CancellationToken cancellationToken)
     {
         ListEntry entry = IssuedList.EntryOf(offered);
+        // The sender may have applied the entry a moment earlier.
+        if (!list.Current.Has(entry))
+            await TryBrieflyAsync(patience => member.ReadBarrierAsync(patience).AsTask(), cancellationToken);
+        return list.Current.Has(entry);
+    }
+
+    /// <summary>Lists this member's next peer key, and reports which keys it would accept.</summary>
+    private async Task AddKeysAsync(AuthorityReport report)
+    {
+        OwnKeys? keys = keeper.Keys;
+        await TryBrieflyAsync(ListAsync, CancellationToken.None);
+        report.NextKey = keys?.NextPeer ?? "";
+        report.ListedKeys.AddRange(member.Cluster.Current.Members.SelectMany(one => list.Current.KeysOf(Holder.Member("", one.Id))));
+
+        async Task ListAsync(CancellationToken patience)
+        {
+            await member.ReadBarrierAsync(patience);
+            if (keys is not null)
+                await list.AddAsync(keys.MemberEntry, patience);
+        }
+    }
+
+    /// <summary>For work that needs a quorum, and whose result the caller checks.</summary>
+    private async Task TryBrieflyAsync(Func<CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
         using var patience = new CancellationTokenSource(s_patience / 2, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         try
         {
-            // The sender may have applied the entry a moment earlier.
-            if (!list.Current.Has(entry))
-                await member.ReadBarrierAsync(either.Token);
+            await work(either.Token);
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
         }
-        return list.Current.Has(entry);
     }
 
     private async Task<AuthorityReport?> PostAsync(string url, AuthorityOffer offer, CancellationToken cancellationToken)

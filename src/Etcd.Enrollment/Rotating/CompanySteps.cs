@@ -33,17 +33,17 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
     public ClusterAuthority After(RotationMove move, IEnumerable<string> hosts, RotateResponse response)
     {
         // Stolen keys cannot wait for a signature.
-        bool goesWithout = request.SelfSigned || response.Stolen;
+        bool goesWithout = request.SelfSigned || response.Stolen || request.Change is { PeersOnly: true };
         if (move == RotationMove.TrustNewCas && !goesWithout)
         {
             return request.CaRequest || own.Current.Client.Company is null
-                ? own.After(move, clock) with { AwaitsCompany = request.CaRequest }
+                ? own.After(move, clock, request.Change) with { AwaitsCompany = request.CaRequest }
                 : throw new PkiException(
                     "the CA is under a company's root, and a new one needs its signature",
                     "run etcdctl pki rotate --ca-request FILE; or --self-signed, which cuts off the clients that trust only that root");
         }
         if (move != RotationMove.MoveCallers || !own.AwaitsCompany)
-            return own.After(move, clock);
+            return own.After(move, clock, request.Change);
         if (goesWithout)
             return own with { AwaitsCompany = false };
         if (request.CaCertificate.Length > 0)
@@ -59,7 +59,7 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
 
     public IEnumerable<string> Notes()
     {
-        if (own is not { Next.Client: var next, AwaitsCompany: false })
+        if (own is not { Next.Client: var next, AwaitsCompany: false, ReplacesPeersOnly: false })
             yield break;
         if (own.Current.Client.Company is { } old)
         {

@@ -13,7 +13,8 @@ internal static class Positions
     {
         Generation = authority.Current.Generation,
         Step = (int)authority.Step,
-        Pin = ByteString.CopyFrom(PinOf(authority.Trusted[^1].Client)),
+        Pin = ByteString.CopyFrom(
+            authority.Trusted[^1] is { HasNewerPeerCa: true } set ? set.Peer.Pin : PinOf(authority.Trusted[^1].Client)),
         AwaitsCompany = authority.AwaitsCompany,
         EarlierCas = authority.Bridge.Count,
     };

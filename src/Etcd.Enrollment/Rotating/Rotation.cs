@@ -22,6 +22,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
     /// <summary>As <see cref="RotateResponse.Step"/>.</summary>
     public const int Done = 4;
 
+    private const int CompanyVersion = 3;
+
     // A member signs by its own clock, and the others accept that for as long as certificates are backdated.
     private static readonly TimeSpan s_mostSkew = CertificateIssuer.Backdate / 2;
 
@@ -41,19 +43,30 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);
         ClusterAuthority own = keeper.Authority!;
-        answers = RequireVersion(answers, request.CaRequest ? ClusterAuthority.Version : own.NeededVersion);
-        if (request is { Stolen: true, Generation: <= 0 })
+        answers = RequireSupport(answers, own, request.CaRequest ? Math.Max(CompanyVersion, own.NeededVersion) : own.NeededVersion);
+        long generation = request.Change?.Generation ?? request.Generation;
+        RequestedChange? change = request.Change is null ? null : new(request.Change, own);
+        // A theft is declared only for a rotation that can succeed.
+        if (change is not null && request.Stolen && generation <= 0)
+            CheckPossible(change, answers, clients: []);
+        if (request.Stolen && generation <= 0)
             await DeclareStolenAsync(own, caller, cancellationToken);
         long stolen = list.Current.StolenGeneration;
         var company = new CompanySteps(request, own, clock);
         long? companyGoal = company.FindGoal();
         long goal = companyGoal is not null ? companyGoal.Value
-            : request.Generation > 0 ? request.Generation
+            : generation > 0 ? generation
             : request.Retire || stolen != 0 ? own.Trusted[^1].Generation
             : GoalOf(before, own, answers);
+        goal = Math.Max(goal, GoalAfterTheft(own, stolen));
+        change?.CheckIsSame(goal, isStolen: stolen != 0);
+        if (change is not null && own.Next is null && own.Current.Generation < goal)
+            CheckPossible(change, answers, stolen != 0 ? [] : Clients());
         var response = new RotateResponse
         {
-            Generation = Math.Max(goal, stolen + 1),
+            Generation = goal,
+            HasChange = change is not null,
+            PeersOnly = own.Trusted.FirstOrDefault(set => set.Generation == goal)?.HasNewerPeerCa ?? request.Change is { PeersOnly: true },
             Stolen = stolen != 0 || request.Stolen,
             Retire = request.Retire,
             ServesEarlierCas = own.Bridge.Count > 0,
@@ -63,7 +76,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         };
         bool isSettled = IsSettled(request, own, members, answers, response);
         CallerVisit[] visits = [.. answers.Where(static answer => answer.Problem is null).SelectMany(static one => one.Report!.Visits)];
-        if (isSettled && own.Next is not null && own.Current.Generation < response.Generation)
+        if (isSettled && own is { Next: not null, ReplacesPeersOnly: false } && own.Current.Generation < response.Generation)
         {
             response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next.Client.HasIssued(caller);
             IEnumerable<Obstacle> old = OldCallers.Among(
@@ -118,7 +131,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
 
     private async Task FinishAsync(CancellationToken cancellationToken)
     {
-        if (list.Current.StolenGeneration is not 0 and var stolen && stolen < keeper.Authority!.Current.Generation)
+        if (list.Current.StolenGeneration is not 0 and var stolen && stolen < keeper.Authority!.Current.ClientGeneration)
         {
             foreach (ClientRole client in Clients())
             {
@@ -156,8 +169,34 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         return isEnding && own.Next is null ? current : current + 1;
     }
 
-    private static Answer[] RequireVersion(Answer[] answers, int version) =>
-        [.. answers.Select(one => one.Report?.Version < version ? one with { Problem = "it runs an earlier release; upgrade it" } : one)];
+    /// <summary>A rotation of the peers' CA that began at the same moment does not count: it leaves the clients' CA.</summary>
+    private static long GoalAfterTheft(ClusterAuthority own, long stolen) => stolen == 0 ? 1
+        : own.Trusted.FirstOrDefault(set => set.ClientGeneration > stolen)?.ClientGeneration
+            ?? Math.Max(stolen, own.Trusted[^1].Generation) + 1;
+
+    private static void CheckPossible(RequestedChange change, Answer[] answers, IEnumerable<ClientRole> clients)
+    {
+        foreach (Answer answer in answers)
+            change.CheckMember(NameOf(answer.Member), answer.Report);
+        change.CheckClients([.. clients.Select(static client => client.Client).Order(StringComparer.Ordinal)]);
+    }
+
+    /// <summary>Gives a problem to each member that cannot take the next step.</summary>
+    private static Answer[] RequireSupport(Answer[] answers, ClusterAuthority own, int version)
+    {
+        bool needsMlDsa = own is { Next: not null, HasMlDsa: true };
+        string[] nextKeys = [.. answers.Where(static one => one is { Problem: null, Report.NextKey.Length: > 0 })
+            .Select(static one => one.Report!.NextKey)];
+        return [.. answers.Select(one => one.Report switch
+        {
+            { } report when report.Version < version => one with { Problem = "it runs an earlier release; upgrade it" },
+            { MlDsaProblem: [_, ..] problem } when needsMlDsa => one with { Problem = problem },
+            // It would reject those keys, and so could not even get a snapshot that lists them.
+            { Position.Step: (int)RotationStep.Trust } report when one.Problem is null && nextKeys.Except(report.ListedKeys).Any() =>
+                one with { Problem = "its log does not have the members' new keys yet; let it catch up" },
+            _ => one,
+        })];
+    }
 
     private static IEnumerable<string> HostsOf(Answer[] answers) => answers.SelectMany(static one => one.Report?.ServerHosts ?? []);
 

@@ -35,7 +35,8 @@ internal sealed class MemberKeyFiles(MemberPki pki)
     public string[] Paths =>
     [
         .. AuthorityFolder.SecretFiles(pki.CaDirectory).Concat([pki.Certificates.Server.KeyFile, pki.Certificates.Peer.KeyFile])
-            .Concat([pki.Certificates.RootPath?.SealedKey, pki.Certificates.NextPeerKeyFile, .. pki.OtherKeyFiles, Exposed.ListFile])
+            .Concat([pki.Certificates.RootPath?.SealedKey, pki.Certificates.NextPeerKeyFile, pki.Certificates.Server.NextKeyFile])
+            .Concat([.. pki.OtherKeyFiles, Exposed.ListFile])
             .OfType<string>().Where(_files.Exists),
     ];
 
@@ -125,6 +126,19 @@ internal sealed class MemberKeyFiles(MemberPki pki)
         KeyError.Missing, $"{path} is sealed, and --seal-keys is not set",
         "set --seal-keys again; or, to store this member's private keys in plain text, set --seal-keys=false");
 
+    /// <summary>Damaged CAs must not keep a key from being sealed.</summary>
+    private KeySpec FindPeerKeyType()
+    {
+        try
+        {
+            return CaSet.TypeOf(AuthorityFolder.Read(pki.CaDirectory, _files).Trusted[^1].Peer);
+        }
+        catch (PkiException)
+        {
+            return KeySpec.Default;
+        }
+    }
+
     private SealFailure? Reseal(string path, DataKey current, List<string> werePlain, CancellationToken stopping)
     {
         bool isPlain = true;
@@ -140,7 +154,7 @@ internal sealed class MemberKeyFiles(MemberPki pki)
                 if (isPlain)
                     Exposed.Add(path);
                 if (isPlain && path == pki.Certificates.Peer.KeyFile)
-                    _files.CreateKey(pki.Certificates.NextPeerKeyFile);
+                    _files.CreateKey(pki.Certificates.NextPeerKeyFile, FindPeerKeyType());
                 _files.WriteSecret(path, _files.ReadSecret(path));
             }
             if (isPlain)

@@ -2,9 +2,12 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 
@@ -28,6 +31,7 @@ internal sealed class SealedStart(MemberPki pki)
         if (!_files.Protection.Seals)
         {
             Unseal(sealedFiles);
+            FitRootKey();
             return;
         }
         if (pki.Certificates.RootPath is { } root && _files.Exists(root.Key) && pki.RootLink is not { Exists: true })
@@ -41,7 +45,29 @@ internal sealed class SealedStart(MemberPki pki)
         {
             _log.Warn("cannot replace or delete keys that were stored in plain text", LogField.Error(failure));
         }
+        FitRootKey();
         _keys.PublishRootKey();
+    }
+
+    /// <summary>Gives root a key of the type that a rotation has given the clients' CA.</summary>
+    private void FitRootKey()
+    {
+        if (pki.Certificates is not { OperatorFolder: not null, Pairs: [.., { KeyFile: var path }] } || !_files.Exists(path))
+            return;
+        try
+        {
+            ClusterAuthority authority = AuthorityFolder.Read(pki.CaDirectory, _files);
+            using X509Certificate2 ca = authority.Current.Client.ReadCertificate();
+            using PrivateKey key = _files.ReadKey(path);
+            if (authority.Next is not null || !KeyTypes.MustReplace(key, ca) || !ca.IsValidAt(pki.Clock.GetUtcNow()))
+                return;
+            _files.CreateKey(path, KeyTypes.Under(ca));
+            _log.Warn("replaced root's key with one of its CA's type; copies of the old one stop working", ("file", path));
+        }
+        catch (PkiException failure)
+        {
+            _log.Debug("left root's key as it is", LogField.Error(failure)); // The renewal reports a file that cannot be read.
+        }
     }
 
     private async Task<string[]> UnlockAsync(CancellationToken stopping)
@@ -81,7 +107,8 @@ internal sealed class SealedStart(MemberPki pki)
         string[] onlySealed = [_keys.Exposed.ListFile, pki.Certificates.NextPeerKeyFile];
         foreach (string path in sealedFiles.Except(onlySealed))
             _files.WriteSecret(path, _files.ReadSecret(path));
-        Array.ForEach([.. onlySealed.Where(_files.Exists)], _files.Delete);
+        // A next key in plain text belongs to a rotation, and is on the list.
+        Array.ForEach([.. sealedFiles.Append(_keys.Exposed.ListFile).Intersect(onlySealed).Where(_files.Exists)], _files.Delete);
         pki.RootLink?.Remove();
         if (pki.Certificates.RootPath is { } root && _files.Exists(root.SealedKey))
             _files.Rename(root.SealedKey, root.Key);
@@ -98,15 +125,17 @@ internal sealed class SealedStart(MemberPki pki)
         if (exposed.Length == 0 || _keys.Exposed.Among(cas).Length > 0 || !cas.All(path => KeyProtection.IsSealed(_files.ReadBytes(path))))
             return;
         // With a wrong clock, the new keys would get no certificates.
-        using X509Certificate2 ca = AuthorityFolder.Read(pki.CaDirectory, _files).Trusted[^1].Client.ReadCertificate();
-        if (!ca.IsValidAt(pki.Clock.GetUtcNow()))
+        ClusterAuthority authority = AuthorityFolder.Read(pki.CaDirectory, _files);
+        using X509Certificate2 ca = authority.Trusted[^1].Client.ReadCertificate();
+        // During a change of the type, the next peer key is not for the CA that signs.
+        if (!ca.IsValidAt(pki.Clock.GetUtcNow()) || CaSet.TypeOf(authority.Trusted[^1].Peer) != CaSet.TypeOf(authority.Current.Peer))
             return;
-        foreach (string path in exposed)
+        foreach (ManagedPair pair in pki.Certificates.Pairs.Where(pair => exposed.Contains(pair.KeyFile)))
         {
-            if (path == pki.Certificates.Peer.KeyFile && _files.Exists(pki.Certificates.NextPeerKeyFile))
-                _files.Rename(pki.Certificates.NextPeerKeyFile, path);
+            if (pair.Role == EtcdRole.Peer && _files.Exists(pair.NextKeyFile))
+                _files.Rename(pair.NextKeyFile, pair.KeyFile);
             else
-                _files.CreateKey(path);
+                _files.CreateKey(pair.KeyFile, CaSet.TypeOf(authority.SignerOf(pair.Role)));
         }
         _log.Warn("replaced keys that were once stored in plain text; their copies stop working", ("files", exposed));
     }

@@ -25,6 +25,7 @@ internal static class KeeperSetup
         {
             ReadSharedSettings = () => SharedSettings.Read(options),
             JoinFlags = MemberVariables.JoinFlags(options),
+            TlsMaxVersion = options.TlsMaxVersion,
             OtherKeyFiles = OtherKeysOf(options),
             RootLink = files.RootPath is { } root ? new RootKeyLink(root.Key) : null,
         };

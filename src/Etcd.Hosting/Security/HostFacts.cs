@@ -5,6 +5,7 @@ using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.Listening;
+using Etcd.Pki.Cluster;
 using Etcd.Protocol.Security;
 using Etcd.Tls;
 
@@ -32,6 +33,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
         ConfigFile = options.ConfigFile.Length > 0 ? Path.GetFullPath(options.ConfigFile) : "",
         OpensslVersion = OpenSslLibrary.Version?.ToString() ?? "",
         IsOutsideLinux = !Os.IsLinux,
+        MlDsaProblem = KeyTypes.FindMlDsaProblem(options.TlsMaxVersion),
         // systemd sets the first for every unit, and packaging/etcd.service sets the second.
         IsPackagedService = options.OwnsProcess
             && Environment.GetEnvironmentVariable("INVOCATION_ID") is not null

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Access;
@@ -10,6 +9,8 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Requests;
+using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 
 namespace Etcd.Kubernetes.Clients;
@@ -136,13 +137,16 @@ internal sealed class ClientSecrets(ManagedMember managed, ReplicatedList list, 
     private static IssueRequest RequestFor(ClientRole client, string keyPem)
     {
         using PrivateKey key = PrivateKeyReader.Read(keyPem);
-        var request = new CertificateRequest("CN=client", (ECDsa)key.Key, key.SignatureHash);
-        return new IssueRequest { Name = client.Client, Csr = request.CreateSigningRequestPem() };
+        return new IssueRequest
+        {
+            Name = client.Client,
+            Csr = CsrBuilder.Create(new RequestSpec { CommonName = client.Client }, key, PkiLog.Silent),
+        };
     }
 
     private string NewKey(ClientRole client)
     {
-        using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
+        using PrivateKey key = PrivateKey.Generate(CaSet.TypeOf(managed.Keeper.Authority!.SignerOf(EtcdRole.Client)));
         return _unsavedKeys[client] = key.ToPkcs8Pem();
     }
 

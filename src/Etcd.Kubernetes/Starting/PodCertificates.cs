@@ -35,7 +35,7 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
     /// <summary>The keys of an earlier member on this volume are not certified again.</summary>
     public void UseAsNewMember(ClusterAuthority authority, ulong memberId)
     {
-        foreach (string path in files.Pairs.Select(static pair => pair.KeyFile).Append(files.NextPeerKeyFile).Where(disk.FileExists))
+        foreach (string path in files.Pairs.SelectMany(static pair => new[] { pair.KeyFile, pair.NextKeyFile }).Where(disk.FileExists))
             disk.DeleteFile(path);
         Write(authority, memberId);
     }

@@ -11,7 +11,8 @@ internal sealed class ManagedEndpoints(IManagedPeers peers)
 {
     public const string AuthorityPath = "/authority";
 
-    private const int MaxOfferBytes = 64 * 1024;
+    // With ML-DSA, the four CAs of a rotation and eight cross-signed ones take 150 kB.
+    private const int MaxOfferBytes = 512 * 1024;
 
     /// <param name="next">Serves the request of any other caller.</param>
     public Task UnlessRemovedAsync(HttpContext http, Func<HttpContext, Task> next)

@@ -52,6 +52,13 @@ internal static class Authorities
         return pair;
     }
 
+    /// <summary>Null if it has no certificate, or one with an unknown kind of key.</summary>
+    public static KeySpec? TypeOf(PairPath path)
+    {
+        using X509Certificate2? certificate = File.Exists(path.Certificate) ? PairIssuer.ReadLeaf(path.Certificate) : null;
+        return certificate is null ? null : KeySpec.Of(certificate.PublicKey);
+    }
+
     /// <summary>The date tells authorities apart for people, and the key's hash those that are made within one second.</summary>
     public static string NameOf(string kind, PrivateKey key, DateTimeOffset now) =>
         $"etcd {kind} {now:yyyy-MM-dd HH:mm:ss} {Convert.ToHexStringLower(SHA256.HashData(key.ExportPublicKey()), 0, 3)}";

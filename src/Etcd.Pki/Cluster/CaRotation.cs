@@ -82,22 +82,23 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
 
     /// <summary>Makes new authorities if there are none yet, and makes everybody trust old and new.</summary>
     /// <exception cref="PkiException">A file cannot be read or written.</exception>
-    public IReadOnlyList<SetupAction> TrustBoth(KeySpec key, TimeSpan life)
-    {
-        CheckLayout();
-        return Begin(_layout.SharesAuthority ? [_layout.NextAuthority] : [_layout.NextAuthority, _layout.NextPeerAuthority], key, life);
-    }
+    public IReadOnlyList<SetupAction> TrustBoth(KeySpec key, TimeSpan life) => Begin(peersOnly: false, key, life);
 
     /// <summary>As <see cref="TrustBoth"/>, for the CA of the peers alone. Clients are not affected.</summary>
     /// <exception cref="PkiException">A file cannot be read or written.</exception>
-    public IReadOnlyList<SetupAction> TrustNewPeerAuthority(KeySpec key, TimeSpan life)
+    public IReadOnlyList<SetupAction> TrustNewPeerAuthority(KeySpec key, TimeSpan life) => Begin(peersOnly: true, key, life);
+
+    /// <summary>Whether the rotation replaces a CA with one of ML-DSA that had another type.</summary>
+    /// <param name="key">Of a rotation that is about to begin; null for the one that is under way.</param>
+    internal bool BringsMlDsa(KeySpec? key)
     {
         CheckLayout();
-        return Begin([_layout.NextPeerAuthority], key, life);
+        return new[] { _layout.NextAuthority, _layout.NextPeerAuthority }
+            .Any(next => (key ?? Authorities.TypeOf(next)).IsMlDsa() && !TypeBefore(next).IsMlDsa());
     }
 
-    /// <summary>Issues every certificate again, for the same keys, names and usages, from the new authority. See also
-    /// <see cref="WaitsForRetire"/>.</summary>
+    /// <summary>Issues every certificate again, for the same names and usages, from the new authority. The keys stay, unless the type
+    /// changes to or from ML-DSA. See also <see cref="WaitsForRetire"/>.</summary>
     /// <exception cref="PkiException">Stage 1 is not complete, or a file cannot be read or written.</exception>
     public IReadOnlyList<SetupAction> Reissue(TimeSpan life)
     {
@@ -227,8 +228,9 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         {
             string crossSigned = _layout.ReadCrossCertificates();
             (X509Certificate2 ca, PrivateKey key) = Authorities.Read(next);
-            using var issuer = new PairIssuer(ca, key, life, TimeSpan.Zero, KeySpec.Default, clock, log) { CrossSigned = crossSigned };
-            actions.Add(issuer.Renew(pair, role));
+            using var issuer =
+                new PairIssuer(ca, key, life, TimeSpan.Zero, KeyTypes.TypeOf(key), clock, log) { CrossSigned = crossSigned };
+            actions.Add(issuer.Move(pair, role));
         }
         records.Update();
     }
@@ -245,9 +247,29 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         Replace(_layout.Authority, _layout.NextAuthority, actions);
     }
 
-    private List<SetupAction> Begin(PairPath[] successors, KeySpec key, TimeSpan life)
+    /// <summary>The type of the CA that one replaces, unless that is too weak for a new key.</summary>
+    private KeySpec TypeBefore(PairPath next) =>
+        Authorities.TypeOf(next == _layout.NextAuthority || _layout.SharesAuthority ? _layout.Authority : _layout.PeerAuthority)
+            is { } type and not { Algorithm: "rsa", Bits: < KeySpec.SmallestRsaBits } ? type : KeySpec.Default;
+
+    /// <summary>Stage 1.</summary>
+    /// <param name="key">Null keeps the type of each CA.</param>
+    internal List<SetupAction> Begin(bool peersOnly, KeySpec? key, TimeSpan life)
     {
-        key.Check();
+        CheckLayout();
+        PairPath[] successors = peersOnly ? [_layout.NextPeerAuthority]
+            : _layout.SharesAuthority ? [_layout.NextAuthority]
+            : [_layout.NextAuthority, _layout.NextPeerAuthority];
+        foreach (PairPath next in successors)
+        {
+            (key ?? TypeBefore(next)).Check();
+            if (Authorities.TypeOf(next) is { } made && key is not null && made != key && (made.IsMlDsa() || key.IsMlDsa()))
+            {
+                throw new PkiException(
+                    $"another rotation is under way, to {KeyTypes.NameOf(made)}",
+                    $"complete it first: etcdctl pki rotate --out {ShellWord.Quote(directory)}");
+            }
+        }
         Authorities.CheckLife(life, "--ca-life");
         bool isPeerHalfMoved = ReplacesPeerAuthority && !File.Exists(_layout.PeerAuthority.Certificate)
             && File.Exists(_layout.PeerTrustFile(_layout.FindMembers()[0]));
@@ -262,7 +284,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             if (!exists && File.Exists(next.Key))
                 Authorities.CertifyKey(next, life, clock).Dispose();
             else if (!exists)
-                Authorities.Create(next, key, life, clock, log).Dispose();
+                Authorities.Create(next, key ?? TypeBefore(next), life, clock, log).Dispose();
             actions.Add(new SetupAction(next.Certificate, exists ? SetupOutcome.Kept : SetupOutcome.Created));
         }
         WriteTrust(

@@ -27,6 +27,7 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         if (new CaRotation(plan.Directory, clock, log).IsUnderWay)
             throw new PkiException(
                 $"{layout.Root}: the authority is being rotated", $"finish it first: etcdctl pki rotate --out {plan.Directory}");
+        CheckKeyType(plan, layout);
         PairPath client = layout.ClientOf(plan.ClientName);
         if (plan.Members.Any(static member => member.Name == "clients") && (client != layout.Client || layout.Clients().Skip(1).Any()))
             throw new PkiException("a member cannot be called \"clients\"", "that folder holds the keys of clients: choose another name");
@@ -63,7 +64,8 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
     public static IReadOnlyList<string> NextCommands(ClusterPlan plan) => SetupAdvice.Commands(plan);
 
     /// <summary>What is unsafe about the folder after <see cref="Apply"/>, each with the commands that fix it on further lines.</summary>
-    public static IReadOnlyList<string> Warnings(ClusterPlan plan) => [.. SetupAdvice.Warnings(plan)];
+    public static IReadOnlyList<string> Warnings(ClusterPlan plan) =>
+        [.. SetupAdvice.Warnings(plan), .. plan.Key.IsMlDsa() ? [KeyTypes.ClientWarning] : (string[])[]];
 
     internal static void CreateFolder(string folder, bool isPrivate = false)
     {
@@ -77,6 +79,19 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new PkiException($"mkdir {folder}: {InputFile.Reason(error)}", "--out names a folder that can be written");
+        }
+    }
+
+    /// <summary>The CAs would stay, and the operator would take the cluster for post-quantum.</summary>
+    private static void CheckKeyType(ClusterPlan plan, ClusterLayout layout)
+    {
+        PairPath[] cas = plan.Key.IsMlDsa() ? [layout.Authority, layout.PeerAuthority] : [];
+        foreach (PairPath ca in cas.Where(ca => File.Exists(ca.Certificate) && Authorities.TypeOf(ca) != plan.Key))
+        {
+            throw new PkiException(
+                $"{ca.Certificate} has a key of the type {KeyTypes.NameOf(Authorities.TypeOf(ca))}, and pki up replaces no CA",
+                $"leave --key-type out; or run: etcdctl pki rotate --out {ShellWord.Quote(plan.Directory)} --stage 1 "
+                    + $"--key-type {KeyTypes.NameOf(plan.Key)}");
         }
     }
 

@@ -13,7 +13,8 @@ using Etcd.Pki.Text;
 namespace Etcd.Pki.Cluster;
 
 /// <summary>Keeps certificate and key pairs in shape: makes what is missing, renews what is near its end or no longer fits,
-/// leaves the rest alone. A key that is there is used again; a new one is made only on request.</summary>
+/// leaves the rest alone. A key that is there is used again; a new one is made only on request.
+/// Under a CA of ML-DSA, it has that CA's type.</summary>
 /// <remarks>Owns the authority's certificate and key.</remarks>
 internal sealed class PairIssuer : IDisposable
 {
@@ -29,7 +30,7 @@ internal sealed class PairIssuer : IDisposable
     {
         _ca = ca;
         _signer = new LocalSigner(ca, caKey, ClusterProfiles.Policy(life), clock, log);
-        _newKey = newKey;
+        _newKey = KeySpec.Of(ca.PublicKey) is { } own && own.IsMlDsa() ? own : newKey;
         _renewBefore = renewBefore;
         _clock = clock;
         _log = log;
@@ -58,11 +59,21 @@ internal sealed class PairIssuer : IDisposable
             : new SetupAction(path.Certificate, SetupOutcome.Created);
     }
 
-    /// <summary>As <see cref="Ensure"/>, for the names that the certificate has.</summary>
-    public SetupAction Renew(PairPath path, EtcdRole role)
+    /// <summary>As <see cref="Renew"/>, in a rotation. A change to or from ML-DSA also replaces the key.</summary>
+    public SetupAction Move(PairPath path, EtcdRole role)
     {
         using X509Certificate2 certificate = ReadLeaf(path.Certificate);
-        return Ensure(path, role, SubjectName.FromDer(certificate.SubjectName).CommonName, [.. AlternativeNames.Of(certificate).ToHosts()]);
+        KeySpec? present = KeySpec.Of(certificate.PublicKey);
+        bool needsKey = present != _newKey && (present.IsMlDsa() || _newKey.IsMlDsa());
+        return Renew(path, role, needsKey ? $"with a new key of the type {KeyTypes.NameOf(_newKey)}" : null);
+    }
+
+    /// <summary>As <see cref="Ensure"/>, for the names that the certificate has.</summary>
+    public SetupAction Renew(PairPath path, EtcdRole role, string? whyNewKey = null)
+    {
+        using X509Certificate2 certificate = ReadLeaf(path.Certificate);
+        string commonName = SubjectName.FromDer(certificate.SubjectName).CommonName;
+        return Ensure(path, role, commonName, [.. AlternativeNames.Of(certificate).ToHosts()], whyNewKey);
     }
 
     /// <summary>Replaces what follows the certificate in its file.</summary>

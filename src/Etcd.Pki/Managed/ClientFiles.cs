@@ -1,7 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Managed;
@@ -21,6 +23,16 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
         using X509Certificate2? own = ReadCertificate();
         return own is not null && File.Exists(TrustFile) && CertificateReader.ReadAll(InputFile.ReadText(TrustFile))
             .Any(ca => ca.Subject == own.Issuer && CaNames.KindOf(ca) != CaKind.Listed);
+    }
+
+    /// <summary>The type of a new key of another client: that of the CA which has issued this one's certificate.</summary>
+    /// <exception cref="PkiException">A file is damaged.</exception>
+    public KeySpec FindKeyType()
+    {
+        using X509Certificate2? own = ReadCertificate();
+        return own is not null && CasIn(TrustFile).FirstOrDefault(ca => CertificateSignature.IsSignedBy(own, ca)) is { } issuer
+            ? KeyTypes.Under(issuer)
+            : KeySpec.Default;
     }
 
     /// <summary>Whether the certificate's CA is known, and no rotation leads from it to a CA in that file.</summary>

@@ -85,10 +85,15 @@ internal sealed class ManagedFiles(IFileSystem disk)
     }
 
     /// <summary>Private keys are made where they are used, and once.</summary>
-    public PrivateKey ReadOrCreateKey(string path)
+    public PrivateKey ReadOrCreateKey(string path, KeySpec type)
     {
         if (!Exists(path))
-            CreateKey(path);
+            CreateKey(path, type);
+        return ReadKey(path);
+    }
+
+    public PrivateKey ReadKey(string path)
+    {
         string text = ReadSecretText(path);
         PlainKey.Require(text, path);
         try
@@ -102,10 +107,10 @@ internal sealed class ManagedFiles(IFileSystem disk)
     }
 
     /// <summary>As PKCS#8, the only form that Java reads.</summary>
-    public void CreateKey(string path)
+    public void CreateKey(string path, KeySpec type)
     {
         CreateFolder(FolderOf(path));
-        using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
+        using PrivateKey key = PrivateKey.Generate(type);
         WriteSecret(path, key.ToPkcs8Pem());
     }
 

@@ -229,8 +229,8 @@ public sealed class RenewalTests : IDisposable
         Assert.Equal(text, authority.ToText());
         Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..^200]));
         PkiException later =
-            Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text.Replace(" 1 ", " 4 ", StringComparison.Ordinal)));
-        Assert.Contains("version 4", later.Message, StringComparison.Ordinal);
+            Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text.Replace(" 1 ", " 5 ", StringComparison.Ordinal)));
+        Assert.Contains("version 5", later.Message, StringComparison.Ordinal);
     }
 
     private (string Check, HealthLevel Level, string Fix)[] Problems()

@@ -134,7 +134,7 @@ public sealed class ClusterSetupTests : IDisposable
         File.WriteAllText(path, encrypted);
 
         Assert.All<Action>(
-            [() => Apply(plan), () => Pki.Managed.ManagedFiles.Real.ReadOrCreateKey(path).Dispose()],
+            [() => Apply(plan), () => Pki.Managed.ManagedFiles.Real.ReadKey(path).Dispose()],
             static read => Assert.Contains("is encrypted", Assert.Throws<PkiException>(read).Message, StringComparison.Ordinal));
         Assert.Equal(encrypted, File.ReadAllText(path));
     }

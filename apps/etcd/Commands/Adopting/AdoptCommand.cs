@@ -200,7 +200,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         {
             IEnumerable<string> copies = AuthorityFolder.SecretFiles(layout.AuthorityFolder).Where(files.Exists);
             Array.ForEach([.. copies, managed.Server.KeyFile, managed.Peer.KeyFile], new ExposedKeys(files, ssl).Add);
-            files.CreateKey(managed.NextPeerKeyFile);
+            files.CreateKey(managed.NextPeerKeyFile, CaSet.TypeOf(authority.Current.Peer));
         }
         managed.Ensure(new CertificateIssuer(authority, _options.CertificateLifetime, TimeProvider.System), cluster.Self.Id);
         endpoints.Create([.. _options.Member.ClientUrls], isWritable: false);

@@ -112,7 +112,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     private async Task<DateTimeOffset> IssueAsync(ClientRole role, string? given)
     {
         IssuedList? list = await _accounts.ReadKeysAsync();
-        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list));
+        var own = new ClientFiles(invocation.Settings!.Tls.Cert, invocation.Settings.Tls.CaCert);
+        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list, own.FindKeyType()));
         CertificateResponse response =
             await ClientCommands.ManagedAsync(client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
         PublicKey key = CsrReader.Read(csr).PublicKey;

@@ -62,7 +62,7 @@ internal sealed class ClientFolder(string folder, string installed)
     {
         if (Owner is null || !File.Exists(KeyFile))
             return;
-        using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile);
+        using PrivateKey key = ManagedFiles.Real.ReadKey(KeyFile);
         if (!key.Matches(requested))
             throw new PkiException($"{KeyFile} is not the CSR's key, and would lose its certificate", "name another folder with --out");
     }
@@ -70,11 +70,11 @@ internal sealed class ClientFolder(string folder, string installed)
     /// <summary>A CSR for the folder's key. A key that the cluster has ended is replaced: it may have been stolen.</summary>
     /// <param name="list">Null if the cluster keeps none.</param>
     /// <exception cref="PkiException">The key cannot be read or written.</exception>
-    public string RequestFor(ClientRole role, IssuedList? list)
+    public string RequestFor(ClientRole role, IssuedList? list, KeySpec type)
     {
         if (Owner is { } owner && (owner.Generation != role.Generation || !IsAllowed(owner, list)))
-            ManagedFiles.Real.CreateKey(KeyFile);
-        using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile);
+            ManagedFiles.Real.CreateKey(KeyFile, type);
+        using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile, type);
         return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
     }
 

@@ -5,7 +5,6 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Signing;

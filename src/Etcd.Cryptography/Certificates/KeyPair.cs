@@ -51,10 +51,14 @@ public sealed class KeyPair
     public static KeyPair Read(PemFile certificateFile, PemFile keyFile, KeyProtection protection) =>
         Read(certificateFile, keyFile, protection, TlsKeys.Shared);
 
-    internal static KeyPair Read(PemFile certificateFile, PemFile keyFile, KeyProtection protection, TlsKeys keys)
+    /// <summary>Reads only the certificates of a pair.</summary>
+    /// <param name="keyFile">Is only named in errors.</param>
+    /// <param name="damage">See <see cref="Damage"/>.</param>
+    /// <exception cref="UnusableFileException">The file does not begin with a certificate.</exception>
+    public static IReadOnlyList<X509Certificate2> ReadChain(PemFile certificateFile, PemFile keyFile, out UnusableFileException? damage)
     {
         var chain = new List<X509Certificate2>();
-        UnusableFileException? damage = null;
+        damage = null;
         foreach (PemItem block in FindCertificates(certificateFile, keyFile))
         {
             if (CertificateFiles.TryLoad(block.Bytes, out X509Certificate2? certificate))
@@ -66,6 +70,12 @@ public sealed class KeyPair
             if (chain.Count == 0)
                 throw damage;
         }
+        return chain;
+    }
+
+    internal static KeyPair Read(PemFile certificateFile, PemFile keyFile, KeyProtection protection, TlsKeys keys)
+    {
+        List<X509Certificate2> chain = [.. ReadChain(certificateFile, keyFile, out UnusableFileException? damage)];
         using AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection);
         PublicKey own = PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportSubjectPublicKeyInfo(), out _), wanted = chain[0].PublicKey;
         if (own.Oid.Value != wanted.Oid.Value || !own.EncodedKeyValue.RawData.AsSpan().SequenceEqual(wanted.EncodedKeyValue.RawData))

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 
@@ -44,7 +45,10 @@ internal sealed class Cures
     public string Remake(string path, X509Certificate2 certificate, EtcdRole role)
     {
         var request = new GoJsonWriter();
-        request.BeginObject().Member("CN", SubjectName.FromDer(certificate.SubjectName).CommonName).EndObject();
+        request.BeginObject().Member("CN", SubjectName.FromDer(certificate.SubjectName).CommonName);
+        if (KeySpec.Of(certificate.PublicKey) is { } type && type.IsMlDsa())
+            request.Name("key").BeginObject().Member("algo", type.Algorithm).Name("size").Number(type.Bits).EndObject();
+        request.EndObject();
         return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(path, role, certificate, [])} - "
             + $"| cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));

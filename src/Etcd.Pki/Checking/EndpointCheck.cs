@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -159,7 +160,10 @@ internal sealed class EndpointCheck(
         {
             // The first failure is the one to tell.
         }
-        Add(FindingLevel.Error, $"does not complete a TLS handshake: {(error.InnerException ?? error).Message}", "look at the member's log; its certificate or key may be unreadable");
+        Add(
+            FindingLevel.Error, $"does not complete a TLS handshake: {(error.InnerException ?? error).Message}",
+            "look at the member's log; its certificate or key may be unreadable"
+                + (MlDsa.IsSupported ? "" : $". If it has ML-DSA: {MlDsa.Problem}"));
     }
 
     private void JudgeServer(List<X509Certificate2> seen, string host)

@@ -1,13 +1,13 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Checking;
 
@@ -16,6 +16,8 @@ internal sealed class FileCatalog
 {
     /// <summary>A folder given by mistake, say the root, must not keep us busy for hours.</summary>
     private const int MostFiles = 1000;
+
+    private const string CopyAgain = "copy the file again, byte for byte";
 
     private readonly EtcdRole? _givenRole;
     private readonly string? _passwordFile;
@@ -60,7 +62,7 @@ internal sealed class FileCatalog
             _findings.Add(new Finding(FindingLevel.Error, path, $"cannot be read: {error.Message}", $"check the name, and the mode with: ls -l {path}"));
             return;
         }
-        IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(text);
+        IReadOnlyList<PemItem> blocks = PemItem.ReadAll(text);
         if (blocks.Count == 0)
         {
             _findings.Add(new Finding(
@@ -68,30 +70,41 @@ internal sealed class FileCatalog
                 $"if it is DER: openssl x509 -inform der -in {path} -out {Path.ChangeExtension(path, ".pem")} # pkey for a key"));
             return;
         }
-        if (blocks.Any(static block => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal)))
-            ReadCertificates(path, text);
-        if (blocks.Any(static block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal)))
+        using X509Certificate2? first = blocks
+            .Select(static block => CertificateFiles.TryLoad(block.Bytes, out X509Certificate2? certificate) ? certificate : null)
+            .FirstOrDefault(static certificate => certificate is not null);
+        if (first is not null || blocks.Any(static block => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal)))
+            ReadCertificates(path, text, first);
+        if (PrivateKeys.FindIn(blocks) is not null)
             ReadKey(path, text);
         if (KeyProtection.IsSealed(text))
             SealedKeys.Add(path);
     }
 
-    private void ReadCertificates(string path, string text)
+    /// <summary>As the server reads a file of trusted CAs, or one with its own certificate.</summary>
+    private void ReadCertificates(string path, string text, X509Certificate2? first)
     {
-        IReadOnlyList<X509Certificate2> certificates;
+        var file = new PemFile(path, "the file", text);
         try
         {
-            certificates = CertificateReader.ReadAll(text);
+            if (first is not null && CertificateUsage.IsAuthority(first))
+            {
+                Authorities.Add(new AuthorityFile(path, CertificateFiles.ReadTrusted(file)));
+                return;
+            }
+            IReadOnlyList<X509Certificate2> chain = KeyPair.ReadChain(file, file, out UnusableFileException? damage);
+            Leaves.Add(new LeafFile(path, chain[0], [.. chain.Skip(1)], _givenRole ?? GuessRole(path)));
+            if (damage is not null)
+                _findings.Add(new Finding(FindingLevel.Warning, path, "has a damaged certificate after its first, which is not sent", CopyAgain));
         }
-        catch (PkiException)
+        catch (UnusableFileException unusable)
         {
-            _findings.Add(new Finding(FindingLevel.Error, path, "has a damaged certificate", "copy the file again, byte for byte"));
-            return;
+            _findings.Add(unusable.Error == CertificateFiles.Malformed
+                ? new Finding(FindingLevel.Error, path, "has a damaged certificate", CopyAgain)
+                : new Finding(
+                    FindingLevel.Error, path, $"has its certificate under another label; etcd will say \"{unusable.Error}\"",
+                    "change the labels of its BEGIN and END lines to CERTIFICATE"));
         }
-        if (CertificateUsage.IsAuthority(certificates[0]))
-            Authorities.Add(new AuthorityFile(path, certificates));
-        else
-            Leaves.Add(new LeafFile(path, certificates[0], [.. certificates.Skip(1)], _givenRole ?? GuessRole(path)));
     }
 
     private void ReadKey(string path, string text)

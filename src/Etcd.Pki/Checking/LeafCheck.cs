@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
 using Etcd.Pki.Profiles;
 
@@ -36,11 +38,13 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         {
             findings.AddRange(CheckDates(file.Path, certificate, isAuthority: true));
             findings.AddRange(CheckStrength(file.Path, certificate));
+            if (LacksAlgorithmOf(certificate))
+                findings.Add(new Finding(FindingLevel.Warning, file.Path, "has a CA that this machine cannot use", MlDsa.Problem));
             if (certificate.Extensions.OfType<X509KeyUsageExtension>().FirstOrDefault() is { } usage && !usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign))
                 findings.Add(new Finding(FindingLevel.Error, file.Path, "is a CA without the usage \"cert sign\": nothing that it signed is accepted", "make a new CA: cfssl gencert -initca csr.json | cfssljson -bare ca"));
         }
         string names = string.Join("; ", file.Certificates.Select(static certificate =>
-            $"{SubjectName.FromDer(certificate.SubjectName)}, good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}"));
+            $"{SubjectName.FromDer(certificate.SubjectName)}{DescribeKey(certificate)}, good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}"));
         return findings.Count > 0 ? findings : [new Finding(FindingLevel.Fine, file.Path, $"authority {names}")];
     }
 
@@ -79,6 +83,11 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
     private IEnumerable<Finding> CheckIssuer(LeafFile file)
     {
         X509Certificate2 certificate = file.Certificate;
+        if (file.Intermediates.Prepend(certificate).Any(LacksAlgorithmOf))
+        {
+            yield return new Finding(FindingLevel.Error, file.Path, "cannot be used or verified on this machine", MlDsa.Problem);
+            yield break;
+        }
         string issuer = SubjectName.FromDer(certificate.IssuerName).ToString();
         if (CertificateSignature.IsSelfSigned(certificate))
         {
@@ -179,8 +188,15 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         string role = file.Role is { } known ? $"{Word(known)} certificate" : $"certificate for {Usages(file.Certificate)}";
         string hostList = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
         string forHosts = hostList.Length > 0 ? $" for {hostList}" : $" of {SubjectName.FromDer(file.Certificate.SubjectName).CommonName}";
-        return $"{role}{forHosts}, good until {file.Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}";
+        return $"{role}{forHosts}{DescribeKey(file.Certificate)}, good until {file.Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}";
     }
+
+    /// <summary>Only ML-DSA is named, because many programs lack it.</summary>
+    private static string DescribeKey(X509Certificate2 certificate) =>
+        KeySpec.Of(certificate.PublicKey) is var type && type.IsMlDsa() ? $", with {KeyTypes.NameOf(type)}" : "";
+
+    private static bool LacksAlgorithmOf(X509Certificate2 certificate) => !MlDsa.IsSupported
+        && new[] { certificate.PublicKey.Oid, certificate.SignatureAlgorithm }.Any(static oid => OpenSslAlgorithm.Find(oid.Value)?.IsMlDsa == true);
 
     private static string Usages(X509Certificate2 certificate)
     {

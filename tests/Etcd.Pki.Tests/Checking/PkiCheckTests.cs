@@ -42,6 +42,17 @@ public sealed class PkiCheckTests : IDisposable
     }
 
     [Fact]
+    public async Task Check_OtherLabels_CountAsForTheServer()
+    {
+        Issue("server", ["10.0.0.1"], "server auth", "client auth");
+        Write("ca.pem", Read("ca.pem").Replace("CERTIFICATE", "ROOT", StringComparison.Ordinal));
+        Assert.All(await CheckAsync(), static finding => Assert.Equal(FindingLevel.Fine, finding.Level));
+
+        Write("server.pem", Read("server.pem").Replace("CERTIFICATE", "X509 CERTIFICATE", StringComparison.Ordinal));
+        AssertError(await CheckAsync(), "server.pem", "under another label", "CERTIFICATE");
+    }
+
+    [Fact]
     public async Task Check_ClientCertificateAsServer_NamesTheUsage()
     {
         Issue("server", ["10.0.0.1"], "client auth");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -45,6 +46,10 @@ internal sealed record ClusterRecord(ulong ClusterId, ClusterAuthority? Authorit
                 SecretVersion = secret.Version,
                 WasEmptied = secret.Annotations.Contains(BegunAnnotation) && !secret.Values.ContainsKey(IdKey),
             };
+        }
+        catch (PkiException unusable) when (unusable.IsUnsupportedKey())
+        {
+            throw new KubernetesException($"this image cannot use {CasKey} in the Secret {name}", unusable.Cure!);
         }
         catch (PkiException damage)
         {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
@@ -49,7 +50,7 @@ internal sealed class CaChoice(TimeProvider clock)
             return new(ClusterAuthority.Create(clock, NewType), "new; `etcdctl client add NAME` gives a client its new files");
         RestoredCas kept = CopyFolder.Length > 0 ? FromCopy(CopyFolder, setup) with { WereSealed = IsCopySealed() }
             : setup is { Authority.Length: > 0 }
-                ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
+                ? new(ReadArchived(setup.Authority), "from the archive; clients keep their files")
             : Spare is { } spare ? new(spare, "not in the backup")
             : throw new BootException(
                 ArchiveUrl is null ? "a snapshot has no CAs"
@@ -82,13 +83,26 @@ internal sealed class CaChoice(TimeProvider clock)
                 setup.Authority.Length > 0 ? "leave --ca-from out: the archive has them" : $"use a newer copy; or {NewOnes}");
     }
 
+    private static ClusterAuthority ReadArchived(string text)
+    {
+        try
+        {
+            return ClusterAuthority.Parse(text);
+        }
+        catch (PkiException unusable) when (unusable.IsUnsupportedKey())
+        {
+            throw new BootException(
+                $"this machine cannot use the CAs in the archive: {unusable.Cure}", $"restore it on another; or add {NewOnes}", cause: unusable);
+        }
+    }
+
     private ClusterAuthority Read(string folder)
     {
         try
         {
             return AuthorityFolder.Read(folder, Files);
         }
-        catch (PkiException unreadable)
+        catch (PkiException unreadable) when (!unreadable.IsUnsupportedKey())
         {
             throw new BootException(
                 unreadable.Message, "give --ca-from a folder with ca.pem, ca-key.pem, peer-ca.pem and peer-ca-key.pem", cause: unreadable);

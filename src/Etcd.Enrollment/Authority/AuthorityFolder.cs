@@ -41,7 +41,7 @@ internal static class AuthorityFolder
         }
         catch (PkiException error)
         {
-            throw new PkiException(
+            throw error.IsUnsupportedKey() ? error.About($"the CAs in {folder}") : new PkiException(
                 $"cannot read the CAs in {(files.Exists(rotation) ? rotation : folder)}: {error.Message}",
                 $"copy that folder from another member to {folder}, and let the server's user own it");
         }

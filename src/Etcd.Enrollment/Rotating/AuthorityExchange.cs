@@ -191,7 +191,8 @@ public sealed class AuthorityExchange(
         }
         catch (PkiException error)
         {
-            throw new PkiException($"cannot read the CAs that another member sent: {error.Message}", "run the same release on all members");
+            throw error.IsUnsupportedKey() ? error.About("the CAs that another member sent")
+                : new PkiException($"cannot read the CAs that another member sent: {error.Message}", "run the same release on all members");
         }
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
@@ -74,7 +75,8 @@ internal sealed class MemberKeyFiles(MemberPki pki)
             }
             catch (PkiException failure)
             {
-                throw new PkiException($"cannot use {path}: {failure.Message}", "if it is damaged, delete it; the member makes a new key");
+                throw failure.IsUnsupportedKey() ? failure.About($"the key in {path}")
+                    : new PkiException($"cannot use {path}: {failure.Message}", "if it is damaged, delete it; the member makes a new key");
             }
         }
     }

@@ -1,6 +1,7 @@
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Files;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
@@ -20,7 +21,7 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
         {
             return AuthorityFolder.Read(caDirectory, _files);
         }
-        catch (PkiException)
+        catch (PkiException failure) when (!failure.IsUnsupportedKey())
         {
             return null;
         }
@@ -61,9 +62,9 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
             PrivateKeyReader.Read(_files.ReadSecretText(keyFile)).Dispose();
             return false;
         }
-        catch (PkiException)
+        catch (PkiException failure)
         {
-            return true;
+            return !failure.IsUnsupportedKey();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
@@ -16,14 +17,12 @@ internal static class KeyTypes
     public const string ClientWarning =
         "clients without ML-DSA cannot connect to members whose clients' CA has it; that includes Go's etcdctl and kube-apiserver";
 
-    private const string MlDsaName = "ml-dsa";
-
     /// <summary>Reads <c>rsa-4096</c>. It does not check that such a key can be made.</summary>
     /// <returns>Null if the text does not have that form; see <see cref="Malformed"/>.</returns>
     public static KeySpec? Parse(string text) => text == "ed25519" ? new KeySpec(text, 256)
         : text.LastIndexOf('-') is > 0 and var dash
             && int.TryParse(text.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int bits)
-            && (text[..dash] != MlDsaName || bits is 44 or 65 or 87)
+            && (text[..dash] != KeySpec.MlDsaName || bits is 44 or 65 or 87)
             ? new KeySpec(text[..dash], bits)
             : null;
 
@@ -33,7 +32,7 @@ internal static class KeyTypes
     public static string NameOf(KeySpec? type) =>
         type is null ? "unknown" : type.Algorithm == "ed25519" ? type.Algorithm : $"{type.Algorithm}-{type.Bits}";
 
-    public static bool IsMlDsa(this KeySpec? type) => type?.Algorithm == MlDsaName;
+    public static bool IsMlDsa(this KeySpec? type) => type?.Algorithm == KeySpec.MlDsaName;
 
     public static KeySpec TypeOf(PrivateKey key) => new(key.Algorithm, key.Bits);
 
@@ -47,18 +46,16 @@ internal static class KeyTypes
         Under(ca) is var type && NameOf(type) != NameOf(TypeOf(key)) && (type != KeySpec.Default || TypeOf(key).IsMlDsa())
         && CaNames.GenerationOf(ca) is not null;
 
+    /// <summary>The key is sound, and this machine lacks its algorithm. So no fix may be to delete or replace its file.</summary>
+    public static bool IsUnsupportedKey(this PkiException error) => error.Code == (int)PkiErrorCategory.PrivateKey + PkiReason.Unavailable;
+
+    /// <summary>An error that <see cref="IsUnsupportedKey"/>, with the place of the key.</summary>
+    public static PkiException About(this PkiException error, string place) =>
+        new(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"this machine cannot use {place}", error.Cure);
+
     /// <summary>Why a member on this machine cannot use ML-DSA, with the fix; empty if it can.</summary>
     /// <param name="tlsMaxVersion">Its setting.</param>
-    public static string FindMlDsaProblem(string tlsMaxVersion)
-    {
-        try
-        {
-            new KeySpec(MlDsaName, 65).Check();
-            return tlsMaxVersion == "TLS1.2" ? "ML-DSA needs TLS 1.3, which its settings forbid; remove tls-max-version from them" : "";
-        }
-        catch (PkiException unsupported)
-        {
-            return $"{unsupported.Message}; {unsupported.Cure}";
-        }
-    }
+    public static string FindMlDsaProblem(string tlsMaxVersion) => !MlDsa.IsSupported ? MlDsa.Problem
+        : tlsMaxVersion == "TLS1.2" ? "ML-DSA needs TLS 1.3, which its settings forbid; remove tls-max-version from them"
+        : "";
 }

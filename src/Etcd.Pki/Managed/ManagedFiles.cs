@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
+using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
@@ -102,7 +103,8 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (PkiException error)
         {
-            throw new PkiException($"{path} is not a usable key: {error.Message}", $"remove it, and a new one is made: rm {path}");
+            throw error.IsUnsupportedKey() ? error.About($"the key in {path}")
+                : new PkiException($"{path} is not a usable key: {error.Message}", $"remove it, and a new one is made: rm {path}");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
@@ -136,6 +137,18 @@ public sealed class KeyTypeTests : IDisposable
         Assert.Equal((true, 1, 2), (authority.ReplacesPeersOnly, authority.Current.Generation, authority.Next!.Generation));
         Assert.Equal(text, authority.ToText());
         Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..^"end\n".Length]));
+    }
+
+    [Fact]
+    public void Format_Version4WithMlDsa_IsRead_OrTheMachineIsBlamedAndNotTheFile()
+    {
+        string text = File.ReadAllText(Path.Combine(Golden.Root, "rotation-v4-ml-dsa.pem"));
+        File.WriteAllText(_folder.Combine("ca/rotation.pem"), text);
+        ClusterAuthority Read() => AuthorityFolder.Read(_folder.Combine("ca"), ManagedFiles.Real);
+        if (MlDsa.IsSupported)
+            Assert.Equal(text, Read().ToText());
+        else
+            Assert.Contains("ML-DSA", Assert.Throws<PkiException>(Read).Cure, StringComparison.Ordinal);
     }
 
     private static KeySpec TypeOf(ManagedPair pair)

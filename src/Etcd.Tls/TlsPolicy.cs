@@ -159,7 +159,7 @@ public sealed class TlsPolicy : IDisposable
     /// revocation list, allowed names, and the caller's address.</summary>
     /// <returns>Null if a peer listener would admit that caller.</returns>
     public async ValueTask<TlsRefusal?> CheckPeerAsync(X509Certificate2 certificate, IPAddress caller) =>
-        _verifier.CheckCaller(certificate.RawDataMemory.Span, static () => []).Refusal
+        _verifier.CheckCaller(certificate.RawDataMemory.Span, []).Refusal
         ?? (Settings.SkipsClientSanVerification
             ? null
             : await new RemoteAddressCheck(_lookup).CheckAsync(certificate, caller, CancellationToken.None));
@@ -172,7 +172,7 @@ public sealed class TlsPolicy : IDisposable
 
     /// <summary>What a listener with these files says to the certificate with which they dial; null if it accepts that.</summary>
     public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own
-        ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
+        ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
         : null;
 
     /// <summary>Why this side could not dial a listener that has the same files and settings, whatever the certificates' trust; null if it
@@ -280,7 +280,7 @@ public sealed class TlsPolicy : IDisposable
             return null;
         return certificate is null
             ? new TlsRefusal(TlsRule.NoCertificate, "tls: server didn't provide a certificate", "", "the server must have one")
-            : _verifier.CheckServer(certificate.GetRawCertData(), () => SslStreamHandshake.Presented(chain), host).Refusal;
+            : _verifier.CheckServer(certificate.GetRawCertData(), SslStreamHandshake.Presented(chain), host).Refusal;
     }
 
     private static void RequireSupport(TlsSettings settings, TlsVersions versions)

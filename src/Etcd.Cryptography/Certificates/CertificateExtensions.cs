@@ -1,4 +1,5 @@
 using System.Formats.Asn1;
+using Etcd.GoText;
 
 namespace Etcd.Cryptography.Certificates;
 
@@ -7,7 +8,7 @@ internal sealed class CertificateExtensions
 {
     private const string AuthorityAccess = "1.3.6.1.5.5.7.1.1";
 
-    private static readonly Asn1Tag s_keyId = new(TagClass.ContextSpecific, 0);
+    private static readonly Asn1Tag s_first = new(TagClass.ContextSpecific, 0);
 
     private CertificateExtensions()
     {
@@ -52,11 +53,18 @@ internal sealed class CertificateExtensions
         while (list.HasData)
         {
             AsnReader extension = list.ReadSequence();
-            string type = extension.ReadObjectIdentifier();
+            string type = CertificateFields.ReadType(extension);
             bool isCritical = extension.PeekTag().HasSameClassAndValue(Asn1Tag.Boolean) && extension.ReadBoolean();
             if (!seen.Add(type))
                 throw RefusedCertificateException.Malformed($"certificate contains duplicate extension with OID \"{type}\"");
-            extensions.HasUnknownCritical |= !extensions.TryTake(type, extension.ReadOctetString(), isCritical) && isCritical;
+            try
+            {
+                extensions.HasUnknownCritical |= !extensions.TryTake(type, extension.ReadOctetString(), isCritical) && isCritical;
+            }
+            catch (AsnContentException)
+            {
+                throw RefusedCertificateException.Malformed($"malformed extension with OID \"{type}\"");
+            }
         }
         return extensions;
     }
@@ -78,6 +86,11 @@ internal sealed class CertificateExtensions
                 return true;
             case AlternativeName.Oid:
                 (AlternativeNames, AlternativeNamesDer) = (AlternativeName.ReadAll(value), value);
+                foreach (AlternativeName name in AlternativeNames)
+                {
+                    if (name.Kind == AlternativeName.Uri && NameSyntax.HostOf(name.Text) is null)
+                        throw RefusedCertificateException.Malformed($"cannot parse URI {GoQuote.Of(name.Text)}");
+                }
                 return AlternativeNames.Any(static name => name.Kind is AlternativeName.Mail or AlternativeName.Dns or AlternativeName.Uri or AlternativeName.Address);
             case "2.5.29.19":
                 AsnReader constraints = reader.ReadSequence();
@@ -103,17 +116,33 @@ internal sealed class CertificateExtensions
             case "2.5.29.35":
                 RefuseCritical(isCritical, "authority key identifier");
                 AsnReader identifier = reader.ReadSequence();
-                if (identifier.HasData && identifier.PeekTag().HasSameClassAndValue(s_keyId))
-                    AuthorityKeyId = identifier.ReadOctetString(s_keyId);
+                if (identifier.HasData && identifier.PeekTag().HasSameClassAndValue(s_first))
+                    AuthorityKeyId = identifier.ReadOctetString(s_first);
                 return true;
             case "2.5.29.37":
                 Usages = ReadUsages(reader.ReadSequence());
                 return true;
             case AuthorityAccess:
                 RefuseCritical(isCritical, "authority info access");
+                for (AsnReader list = reader.ReadSequence(); list.HasData;)
+                    CertificateFields.ReadType(list.ReadSequence());
+                return true;
+            case "2.5.29.31":
+                CheckDistributionPoints(reader.ReadSequence());
                 return true;
             default:
-                return type is "2.5.29.31"; // Where revocation lists are: Go knows it, and it does not decide what is accepted.
+                return false;
+        }
+    }
+
+    /// <summary>Nothing is fetched from them, but Go reads a certificate only if each point has a full name or none.</summary>
+    private static void CheckDistributionPoints(AsnReader list)
+    {
+        while (list.HasData)
+        {
+            AsnReader point = list.ReadSequence();
+            if (point.HasData && point.PeekTag().HasSameClassAndValue(s_first))
+                point.ReadSequence(s_first).ReadSequence(s_first);
         }
     }
 
@@ -127,7 +156,7 @@ internal sealed class CertificateExtensions
     {
         var usages = new List<string>();
         while (list.HasData)
-            usages.Add(list.ReadObjectIdentifier());
+            usages.Add(CertificateFields.ReadType(list));
         return usages;
     }
 }

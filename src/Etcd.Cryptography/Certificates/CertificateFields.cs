@@ -11,6 +11,8 @@ namespace Etcd.Cryptography.Certificates;
 /// The framework's class finds damage only when a field is asked for, and keeps some fields to itself.</remarks>
 internal sealed class CertificateFields
 {
+    private const int MostRsaBits = 8192;
+
     private static readonly Asn1Tag s_version = new(TagClass.ContextSpecific, 0, isConstructed: true);
     private static readonly Asn1Tag s_issuerId = new(TagClass.ContextSpecific, 1), s_subjectId = new(TagClass.ContextSpecific, 2);
     private static readonly Asn1Tag s_extensions = new(TagClass.ContextSpecific, 3, isConstructed: true);
@@ -34,7 +36,7 @@ internal sealed class CertificateFields
         (NotBefore, NotAfter) = (ReadTime(validity), ReadTime(validity));
         Subject = ReadName(tbs);
         PublicKey = tbs.PeekEncodedValue();
-        CheckCurve(tbs.ReadSequence().ReadSequence());
+        KeyProblem = CheckKey(tbs.ReadSequence());
         foreach (Asn1Tag unused in (ReadOnlySpan<Asn1Tag>)[s_issuerId, s_subjectId])
         {
             if (Version > 1 && tbs.HasData && tbs.PeekTag().HasSameClassAndValue(unused))
@@ -64,6 +66,9 @@ internal sealed class CertificateFields
     /// <summary>SubjectPublicKeyInfo.</summary>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
+    /// <summary>Why Go's TLS does not let the other side use this key; null if it does.</summary>
+    public string? KeyProblem { get; }
+
     /// <summary>UTC, as <see cref="NotAfter"/>.</summary>
     public DateTime NotBefore { get; }
 
@@ -84,6 +89,15 @@ internal sealed class CertificateFields
         }
     }
 
+    /// <summary>Reads an object identifier. Go takes no number above 31 bits, which excludes those made from a UUID.</summary>
+    public static string ReadType(AsnReader reader)
+    {
+        string type = reader.ReadObjectIdentifier();
+        return Array.TrueForAll(type.Split('.'), static number => int.TryParse(number, provider: null, out _))
+            ? type
+            : throw RefusedCertificateException.Malformed($"malformed OID \"{type}\"");
+    }
+
     private static int ReadVersion(AsnReader tbs)
     {
         int version = 1;
@@ -92,12 +106,29 @@ internal sealed class CertificateFields
         return version;
     }
 
-    /// <summary>Go does not read certificates with keys on other curves.</summary>
-    private static void CheckCurve(AsnReader algorithm)
+    /// <returns>The <see cref="KeyProblem"/>.</returns>
+    /// <exception cref="RefusedCertificateException">Go does not even read a certificate with this key.</exception>
+    private static string? CheckKey(AsnReader publicKey)
     {
-        const string EcKey = "1.2.840.10045.2.1";
-        if (algorithm.ReadObjectIdentifier() == EcKey && algorithm.ReadObjectIdentifier() is not ("1.3.132.0.33" or "1.2.840.10045.3.1.7" or "1.3.132.0.34" or "1.3.132.0.35"))
+        AsnReader algorithm = publicKey.ReadSequence();
+        string kind = algorithm.ReadObjectIdentifier();
+        byte[] key = publicKey.ReadBitString(out _);
+        if (kind == CertificateSignatures.RsaKey)
+        {
+            if (!algorithm.HasData || algorithm.PeekTag() != Asn1Tag.Null)
+                throw RefusedCertificateException.Malformed("RSA key missing NULL parameters");
+            long bits = new AsnReader(key, AsnEncodingRules.DER).ReadSequence().ReadInteger().GetBitLength();
+            return bits is < CertificateSignatures.FewestRsaBits or > MostRsaBits
+                ? $"tls: an RSA key of {bits} bits is not supported"
+                : null;
+        }
+        if (kind != CertificateSignatures.EcKey)
+            return OpenSslAlgorithm.Find(kind) is null ? $"tls: certificate contains an unsupported public key of type {kind}" : null;
+        if (algorithm.PeekTag() != Asn1Tag.ObjectIdentifier)
+            throw RefusedCertificateException.Malformed("invalid ECDSA parameters");
+        if (algorithm.ReadObjectIdentifier() is not ("1.3.132.0.33" or "1.2.840.10045.3.1.7" or "1.3.132.0.34" or "1.3.132.0.35"))
             throw RefusedCertificateException.Malformed("unsupported elliptic curve");
+        return key is [4, ..] ? null : throw RefusedCertificateException.Malformed("the elliptic curve point is compressed");
     }
 
     private static ReadOnlyMemory<byte> ReadName(AsnReader tbs)

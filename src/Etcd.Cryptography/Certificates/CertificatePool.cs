@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
@@ -17,9 +18,9 @@ public sealed class CertificatePool
             {
                 Add(CertificateFields.Read(der));
             }
-            catch (RefusedCertificateException)
+            catch (RefusedCertificateException unreadable)
             {
-                // It cannot be part of a chain.
+                Damage ??= unreadable.Message;
             }
         }
     }
@@ -28,6 +29,11 @@ public sealed class CertificatePool
         : this(certificates.Select(static certificate => certificate.RawDataMemory))
     {
     }
+
+    /// <summary>Why the first certificate that was left out cannot be read; null if none was.</summary>
+    public string? Damage { get; }
+
+    public IEnumerable<BigInteger> Serials => _bySubject.Values.SelectMany(static namesakes => namesakes).Select(static one => one.Serial);
 
     public bool IsEmpty => _bySubject.Count == 0;
 

@@ -13,6 +13,9 @@ public enum CertificateRule
 
     /// <summary>A rule that an authority of the chain sets: names, path length, a critical extension.</summary>
     Constraint,
+
+    /// <summary>The certificate's own key is of a kind or size that TLS may not use.</summary>
+    Key,
 }
 
 /// <summary>Why a certificate is not accepted.</summary>

@@ -66,6 +66,8 @@ public sealed class ChainVerifier
     /// <summary>Go's order: the certificate itself, host, chain, usage, policies.</summary>
     private CertificateFields[] Find(CertificateFields leaf, string usage, string? host)
     {
+        if (leaf.KeyProblem is { } unusable)
+            throw new RefusedCertificateException(CertificateRule.Key, unusable, leaf);
         CheckItself(leaf);
         if (!string.IsNullOrEmpty(host) && HostNames.Problem(leaf, host) is { } wrongHost)
             throw new RefusedCertificateException(CertificateRule.HostName, wrongHost, leaf);

@@ -89,11 +89,19 @@ public static class DistinguishedNames
             UniversalTagNumber.NumericString => new(type, Encoding.Latin1.GetString(value), !value.ContainsAnyExcept("0123456789 "u8)),
             UniversalTagNumber.T61String => new(type, Encoding.Latin1.GetString(value), IsValid: true),
             // Some issuers end it with a character 0.
-            UniversalTagNumber.BMPString =>
-                new(type, Encoding.BigEndianUnicode.GetString(value is [.. var text, 0, 0] ? text : value), value.Length % 2 == 0),
+            UniversalTagNumber.BMPString => DecodeBmp(type, value is [.. var text, 0, 0] ? text : value),
             UniversalTagNumber.VisibleString => new(type, Encoding.Latin1.GetString(value), IsValid: false),
             _ => new(type, Text: null, IsValid: false),
         };
+
+    /// <summary>The type has neither surrogates nor noncharacters.</summary>
+    private static NamePart DecodeBmp(string type, ReadOnlySpan<byte> value)
+    {
+        bool isValid = value.Length % 2 == 0;
+        for (int at = 0; isValid && at < value.Length; at += 2)
+            isValid = ((value[at] << 8) | value[at + 1]) is not ((>= 0xD800 and <= 0xDFFF) or (>= 0xFDD0 and <= 0xFDEF) or >= 0xFFFE);
+        return new(type, Encoding.BigEndianUnicode.GetString(value), isValid);
+    }
 
     private static string WordFor(string type) => type switch
     {

@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Etcd.GoText;
 
 namespace Etcd.Cryptography.Certificates;
@@ -64,13 +65,14 @@ public sealed class NameConstraints
             if (Word(name.Kind) is not { } word)
                 continue;
             string text = name.Kind == AlternativeName.Address ? name.ToAddress().ToString() : name.Text;
+            string[] labels = name.Kind == AlternativeName.Address ? [] : LabelsOf(name);
             foreach (AlternativeName excluded in _excluded.Where(constraint => constraint.Kind == name.Kind))
             {
-                if (Covers(excluded, name, isExcluded: true))
+                if (Covers(excluded, name, labels, isExcluded: true))
                     throw NotAuthorized($"{word} {GoQuote.Of(text)} is excluded by constraint {GoQuote.Of(Describe(excluded))}");
             }
             AlternativeName[] permitted = [.. _permitted.Where(constraint => constraint.Kind == name.Kind)];
-            if (permitted.Length > 0 && !permitted.Any(constraint => Covers(constraint, name, isExcluded: false)))
+            if (permitted.Length > 0 && !permitted.Any(constraint => Covers(constraint, name, labels, isExcluded: false)))
                 throw NotAuthorized($"{word} {GoQuote.Of(text)} is not permitted by any constraint");
         }
     }
@@ -88,47 +90,64 @@ public sealed class NameConstraints
             _limitsSubjects |= kind == AlternativeName.Subject && list == _permitted && constraint.Value.Span is not [_, 0];
             if (Word(kind) is null)
                 HasUnknownKind = true;
-            else if (kind == AlternativeName.Address ? length is not (8 or 32) : !IsDomain(constraint.Text))
+            else if (!IsWellFormed(constraint))
                 throw RefusedCertificateException.Malformed("invalid NameConstraints extension");
             else
                 list.Add(constraint);
         }
     }
 
-    private static bool IsDomain(string constraint)
+    private static bool IsWellFormed(AlternativeName constraint)
     {
-        string domain = constraint[(constraint.IndexOf('@', StringComparison.Ordinal) + 1)..];
-        return domain.Length == 0 || Labels(domain.StartsWith('.') ? domain[1..] : domain) is not null;
+        ReadOnlySpan<byte> value = constraint.Value.Span;
+        if (constraint.Kind == AlternativeName.Address)
+            return value.Length is 8 or 32 && IsPrefixMask(value[(value.Length / 2)..]);
+        string text = constraint.Text;
+        if (!Ascii.IsValid(value) || (constraint.Kind == AlternativeName.Uri && HostNames.TryParseAddress(text, out _)))
+            return false;
+        return constraint.Kind == AlternativeName.Mail && text.Contains('@', StringComparison.Ordinal)
+            ? NameSyntax.ReadMailbox(text) is not null
+            : NameSyntax.Labels(text is ['.', _, ..] ? text[1..] : text) is not null;
     }
 
-    private static bool Covers(AlternativeName constraint, AlternativeName name, bool isExcluded)
+    private static bool IsPrefixMask(ReadOnlySpan<byte> mask) => mask.TrimStart(byte.MaxValue).TrimEnd(byte.MinValue) switch
     {
-        switch (name.Kind)
+        [] => true,
+        [var last] => int.IsPow2(256 - last),
+        _ => false,
+    };
+
+    /// <summary>The labels of a name's domain. Under any constraint, Go rejects a name that it cannot read, whatever its kind.</summary>
+    private static string[] LabelsOf(AlternativeName name)
+    {
+        string? domain = name.Kind switch
         {
-            case AlternativeName.Address:
-                return CoversAddress(constraint.Value.Span, name.Value.Span);
-            case AlternativeName.Uri:
-                return CoversDomain(constraint.Text, HostOf(name.Text), isExcluded);
-            case AlternativeName.Mail:
-                int at = name.Text.LastIndexOf('@');
-                if (at <= 0)
-                    throw new RefusedCertificateException(CertificateRule.Constraint, $"x509: cannot parse rfc822Name {GoQuote.Of(name.Text)}");
-                string mailbox = constraint.Text;
-                return mailbox.Contains('@', StringComparison.Ordinal)
-                    ? mailbox[..mailbox.LastIndexOf('@')] == name.Text[..at] && string.Equals(mailbox[(mailbox.LastIndexOf('@') + 1)..], name.Text[(at + 1)..], StringComparison.OrdinalIgnoreCase)
-                    : CoversDomain(mailbox, name.Text[(at + 1)..], isExcluded);
-            default:
-                return CoversDomain(constraint.Text, name.Text, isExcluded);
-        }
+            AlternativeName.Uri => HostOf(name.Text),
+            AlternativeName.Mail => NameSyntax.ReadMailbox(name.Text)?.Domain,
+            _ => name.Text,
+        };
+        return (domain is null ? null : NameSyntax.Labels(domain)) ?? throw new RefusedCertificateException(
+            CertificateRule.Constraint,
+            $"x509: cannot parse {(name.Kind == AlternativeName.Mail ? "rfc822Name" : "dnsName")} {GoQuote.Of(name.Text)}");
     }
 
-    private static string HostOf(string uri)
+    private static bool Covers(AlternativeName constraint, AlternativeName name, string[] labels, bool isExcluded)
     {
-        string host = Uri.TryCreate(uri, UriKind.Absolute, out Uri? parsed) ? parsed.Host : "";
-        if (host.Length == 0)
-            throw NotAuthorized($"URI with empty host ({GoQuote.Of(uri)}) cannot be matched against constraints");
-        return parsed!.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6 ? throw NotAuthorized($"URI with IP ({GoQuote.Of(uri)}) cannot be matched against constraints") : host;
+        if (name.Kind == AlternativeName.Address)
+            return CoversAddress(constraint.Value.Span, name.Value.Span);
+        return name.Kind == AlternativeName.Mail && NameSyntax.ReadMailbox(constraint.Text) is var (localPart, domain)
+            ? localPart == NameSyntax.ReadMailbox(name.Text)?.LocalPart
+                && domain.Equals(string.Join('.', labels), StringComparison.OrdinalIgnoreCase)
+            : CoversDomain(constraint.Text, labels, isExcluded);
     }
+
+    private static string HostOf(string uri) => NameSyntax.HostOf(uri) switch
+    {
+        null or "" => throw NotAuthorized($"URI with empty host ({GoQuote.Of(uri)}) cannot be matched against constraints"),
+        var host when host[0] == '[' || HostNames.TryParseAddress(host, out _) =>
+            throw NotAuthorized($"URI with IP ({GoQuote.Of(uri)}) cannot be matched against constraints"),
+        var host => host,
+    };
 
     /// <param name="constraint">Address and mask, of one length.</param>
     private static bool CoversAddress(ReadOnlySpan<byte> constraint, ReadOnlySpan<byte> address)
@@ -145,25 +164,17 @@ public sealed class NameConstraints
     }
 
     /// <summary>A domain covers itself and everything below it; with a leading dot only what is below.</summary>
-    private static bool CoversDomain(string constraint, string domain, bool isExcluded)
+    private static bool CoversDomain(string constraint, string[] labels, bool isExcluded)
     {
         if (constraint.Length == 0)
             return true;
-        string[] labels = Labels(domain) ?? throw new RefusedCertificateException(CertificateRule.Constraint, $"x509: cannot parse dnsName {GoQuote.Of(domain)}");
         bool isBelowOnly = constraint[0] == '.';
-        string[] wanted = Labels(isBelowOnly ? constraint[1..] : constraint) ?? [];
+        string[] wanted = NameSyntax.Labels(isBelowOnly ? constraint[1..] : constraint) ?? [];
         if (labels.Length < wanted.Length || (isBelowOnly && labels.Length == wanted.Length))
             return false;
         // A wildcard stands for any first label, so it may stand for an excluded one.
         bool matchesFirst = isExcluded && labels[0] == "*" && labels.Length == wanted.Length && wanted.Length > 1;
         return labels[^wanted.Length..].Skip(matchesFirst ? 1 : 0).SequenceEqual(wanted.Skip(matchesFirst ? 1 : 0), StringComparer.OrdinalIgnoreCase);
-    }
-
-    /// <summary>Null if a label is empty or has a character that no name has.</summary>
-    private static string[]? Labels(string domain)
-    {
-        string[] labels = domain.Length == 0 ? [] : domain.Split('.');
-        return labels.Any(static label => label.Length == 0 || label.AsSpan().ContainsAnyExceptInRange('!', '~')) ? null : labels;
     }
 
     private static string? Word(int kind) => kind switch

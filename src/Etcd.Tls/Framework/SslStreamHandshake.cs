@@ -74,7 +74,7 @@ internal sealed class SslStreamHandshake(
     {
         if (certificate is null)
             return Explaining.HandshakeTexts.NoCertificate(verifier!.Settings);
-        return verifier!.CheckCaller(certificate.GetRawCertData(), () => Presented(chain)).Refusal;
+        return verifier!.CheckCaller(certificate.GetRawCertData(), Presented(chain)).Refusal;
     }
 
     public static IReadOnlyList<byte[]> Presented(X509Chain? chain) => [.. (chain?.ChainPolicy.ExtraStore ?? []).Select(static certificate => certificate.RawData)];

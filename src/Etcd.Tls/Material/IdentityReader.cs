@@ -45,7 +45,8 @@ internal sealed class IdentityReader(
             warnings.Add(_inUse is not null ? throw Convert(damage) : Convert(damage));
         if (LastingFault(leaf) is { } fault)
             warnings.Add(_inUse is not null && LastingFault(_inUse) is null ? throw fault : fault);
-        warnings.AddRange(new[] { NotYetValid(leaf), MissingNames(leaf), MissingKeyUsage(leaf) }.OfType<TlsConfigException>());
+        warnings.AddRange(new[] { Unreadable(pair), NotYetValid(leaf), MissingNames(leaf), MissingKeyUsage(leaf) }
+            .OfType<TlsConfigException>());
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
         if (_protection.PasswordPath.Length > 0 && !KeyProtection.IsEncrypted(keyPem.Text))
@@ -106,6 +107,11 @@ internal sealed class IdentityReader(
                 + "\"server auth\" and \"client auth\", or name a second pair with --peer-client-cert-file and --peer-client-key-file")
             : null;
     }
+
+    private TlsConfigException? Unreadable(KeyPair pair) =>
+        new CertificatePool([pair.Certificate, .. pair.Intermediates]).Damage is { } damage
+        ? certFile.Refuse(damage, "has a certificate with a field that neither members nor Go's clients read: issue it again")
+        : null;
 
     private TlsConfigException? NotYetValid(X509Certificate2 leaf)
     {

@@ -14,7 +14,8 @@ public static class KeyUsages
     public static bool Allow(X509Certificate2 certificate, string usage)
     {
         X509EnhancedKeyUsageExtension? extension = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault();
-        return extension is null || extension.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage || oid.Value == Any);
+        return extension is not { EnhancedKeyUsages.Count: > 0 }
+            || extension.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage || oid.Value == Any);
     }
 
     /// <summary>In the words of an openssl configuration.</summary>

@@ -48,12 +48,14 @@ internal sealed class RevocationList
         }
     }
 
-    /// <summary>The text for the first certificate that is on the list; null if none is.</summary>
-    public string? Problem(IEnumerable<X509Certificate2> chain)
+    public static BigInteger SerialOf(X509Certificate2 certificate) =>
+        new(certificate.SerialNumberBytes.Span, isUnsigned: true, isBigEndian: true);
+
+    /// <summary>The text for the first serial number that is on the list; null if none is.</summary>
+    public string? Problem(params ReadOnlySpan<BigInteger> serials)
     {
-        foreach (X509Certificate2 certificate in chain)
+        foreach (BigInteger serial in serials)
         {
-            var serial = new BigInteger(certificate.SerialNumberBytes.Span, isUnsigned: true, isBigEndian: true);
             if (_serials.Contains(serial))
                 return $"transport: certificate serial {Convert.ToHexStringLower(serial.ToByteArray(isUnsigned: true, isBigEndian: true))} revoked";
         }

@@ -23,8 +23,7 @@ internal sealed unsafe class ServerContext : IDisposable
     private const int SecurityLevel = 0;
 
     private const string SignatureAlgorithms =
-        "RSA-PSS+SHA256:ECDSA+SHA256:ed25519:RSA-PSS+SHA384:RSA-PSS+SHA512:RSA+SHA256:RSA+SHA384:RSA+SHA512:ECDSA+SHA384:ECDSA+SHA512"
-        + ":rsa_pss_pss_sha256:rsa_pss_pss_sha384:rsa_pss_pss_sha512:ed448"; // Keys that only clients with OpenSSL have.
+        "RSA-PSS+SHA256:ECDSA+SHA256:ed25519:RSA-PSS+SHA384:RSA-PSS+SHA512:RSA+SHA256:RSA+SHA384:RSA+SHA512:ECDSA+SHA384:ECDSA+SHA512";
 
     /// <summary>An OpenSSL that does not know these names ignores the whole list.</summary>
     private const string MlDsaAlgorithms = ":mldsa44:mldsa65:mldsa87";

@@ -65,7 +65,7 @@ internal static unsafe class SslCallbacks
         {
             byte[] der = LibSsl.ToDer(LibSsl.X509_STORE_CTX_get0_cert(store));
             nint others = LibSsl.X509_STORE_CTX_get0_untrusted(store);
-            int error = t_current!.JudgeCaller(der, () => ReadAll(others));
+            int error = t_current!.JudgeCaller(der, ReadAfterLeaf(others));
             LibSsl.X509_STORE_CTX_set_error(store, error);
             return error == LibSsl.VerifyOk ? 1 : 0;
         }
@@ -93,10 +93,10 @@ internal static unsafe class SslCallbacks
         return LibSsl.AlpnOk;
     }
 
-    private static List<byte[]> ReadAll(nint stack)
+    private static List<byte[]> ReadAfterLeaf(nint stack)
     {
         var all = new List<byte[]>();
-        for (int i = 0; stack != 0 && i < LibSsl.OPENSSL_sk_num(stack); i++)
+        for (int i = 1; stack != 0 && i < LibSsl.OPENSSL_sk_num(stack); i++)
             all.Add(LibSsl.ToDer(LibSsl.OPENSSL_sk_value(stack, i)));
         return all;
     }

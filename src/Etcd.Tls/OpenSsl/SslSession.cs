@@ -235,7 +235,7 @@ internal sealed unsafe class SslSession : IDisposable
     }
 
     /// <summary>Called back in the middle of <see cref="Advance"/>.</summary>
-    internal int JudgeCaller(byte[] der, Func<IReadOnlyList<byte[]>> others)
+    internal int JudgeCaller(byte[] der, IReadOnlyList<byte[]> others)
     {
         Verdict verdict = _context.Verifier!.CheckCaller(der, others);
         Caller = verdict.Accepted;

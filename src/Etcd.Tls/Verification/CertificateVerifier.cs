@@ -1,3 +1,5 @@
+using System.Numerics;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Checking;
@@ -17,7 +19,6 @@ internal readonly record struct Verdict(VerifiedCertificate? Accepted, TlsRefusa
 internal sealed class CertificateVerifier(
     TlsSettings settings, WatchedFiles<AuthorityBundle>? authorities, WatchedFiles<RevocationList>? revoked, TimeProvider clock)
 {
-    private const int MostIntermediates = 20;
     private const string Prefix = "tls: failed to verify certificate: ";
 
     private readonly VerifiedCertificates _callers = new();
@@ -32,33 +33,38 @@ internal sealed class CertificateVerifier(
 
     /// <summary>Judges what a caller showed.</summary>
     /// <param name="der">Its certificate.</param>
-    /// <param name="others">What it sent along, in DER; read only if it is not known yet.</param>
-    public Verdict CheckCaller(ReadOnlySpan<byte> der, Func<IReadOnlyList<byte[]>> others) => Check(der, others, ChainVerifier.ClientUsage, host: null);
+    /// <param name="others">What it sent along, in DER.</param>
+    public Verdict CheckCaller(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others) =>
+        Check(der, others, ChainVerifier.ClientUsage, host: null);
 
     /// <summary>Judges what a dialled server showed.</summary>
     /// <param name="host">The name or address that it must be good for.</param>
-    public Verdict CheckServer(ReadOnlySpan<byte> der, Func<IReadOnlyList<byte[]>> others, string host) => Check(der, others, ChainVerifier.ServerUsage, host);
+    public Verdict CheckServer(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others, string host) =>
+        Check(der, others, ChainVerifier.ServerUsage, host);
 
     /// <summary>Whether a caller's accepted certificate was revoked, or its CA has left the bundle, since its handshake.</summary>
     /// <remarks>A certificate that has only expired keeps its open connections, as with Go's etcd.</remarks>
     public bool IsWithdrawn(X509Certificate2 accepted)
     {
-        return CheckCaller(accepted.RawDataMemory.Span, FindIntermediates).Refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
+        VerifiedCertificate? last = _callers.Find(accepted.RawDataMemory.Span);
+        TlsRefusal? refusal = last is not null && last.Holds(authorities?.Current, clock.GetUtcNow().UtcDateTime)
+            ? CheckRules(last, isCaller: true)
+            : CheckCaller(accepted.RawDataMemory.Span, FindIntermediates()).Refusal;
+        return refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
 
         // The caller has sent them only in its handshake.
-        IReadOnlyList<byte[]> FindIntermediates() =>
-            [.. _callers.FindLastChain(accepted.RawDataMemory.Span).Skip(1).Select(static link => link.RawData)];
+        byte[][] FindIntermediates() => [.. last?.Chain.Skip(1).SkipLast(1).Select(static link => link.RawData) ?? []];
     }
 
-    private Verdict Check(ReadOnlySpan<byte> der, Func<IReadOnlyList<byte[]>> others, string usage, string? host)
+    private Verdict Check(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others, string usage, string? host)
     {
         VerifiedCertificates cache = usage == ChainVerifier.ClientUsage ? _callers : _servers;
         AuthorityBundle? trusted = authorities?.Current;
         DateTime now = clock.GetUtcNow().UtcDateTime;
-        VerifiedCertificate? verified = cache.Find(der, trusted, now);
-        if (verified is null)
+        VerifiedCertificate? verified = cache.Find(der);
+        if (verified is null || !verified.Holds(trusted, now) || !verified.SentDigest.AsSpan().SequenceEqual(DigestOf(others)))
         {
-            Verdict verdict = Verify(der, others(), usage, host, trusted, now);
+            Verdict verdict = Verify(der, others, usage, host, trusted, now);
             if (verdict.Accepted is null)
                 return verdict;
             cache.Add(verified = verdict.Accepted);
@@ -72,7 +78,14 @@ internal sealed class CertificateVerifier(
 
     private Verdict Verify(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others, string usage, string? host, AuthorityBundle? trusted, DateTime now)
     {
-        var sent = new CertificatePool(others.Take(MostIntermediates).Select(static each => (ReadOnlyMemory<byte>)each));
+        var sent = new CertificatePool(others.Select(static each => (ReadOnlyMemory<byte>)each));
+        bool isCaller = usage == ChainVerifier.ClientUsage;
+        if (isCaller && sent.Damage is { } damage)
+        {
+            return new Verdict(null, new TlsRefusal(
+                TlsRule.Certificate, $"tls: failed to parse client certificate: {damage}", "",
+                "a certificate that the caller sends after its own cannot be read: remove it from the caller's file, or issue it again"));
+        }
         ChainVerdict verdict = ChainVerifier.Verify(der.ToArray(), sent, trusted?.Pool ?? SystemAuthorities.Pool, usage, host, now);
         try
         {
@@ -81,14 +94,26 @@ internal sealed class CertificateVerifier(
                 return new Verdict(null, Explain(refusal, leaf, usage, host));
             X509Certificate2[] chain = [leaf, .. verdict.Chain!.Skip(1).Select(static link => X509CertificateLoader.LoadCertificate(link.Span))];
             DateTime validUntil = chain.Min(static certificate => certificate.NotAfter.ToUniversalTime());
-            return new Verdict(new VerifiedCertificate(leaf, chain, trusted, validUntil), null);
+            // Compat: for a caller, Go looks up whatever it sends. The trusted CA does not count otherwise: it often has the same small
+            // serial number as the first certificate that it issued.
+            IEnumerable<BigInteger> serials = isCaller ? sent.Serials : chain.Skip(1).SkipLast(1).Select(RevocationList.SerialOf);
+            serials = serials.Prepend(RevocationList.SerialOf(leaf));
+            return new Verdict(new VerifiedCertificate(leaf, chain, trusted, validUntil, DigestOf(others), [.. serials]), null);
         }
         catch (PkiException)
         {
             string text = verdict.Refusal is { Rule: CertificateRule.Malformed } malformed ? malformed.Error : "x509: malformed certificate";
-            string whose = usage == ChainVerifier.ClientUsage ? "failed to parse client certificate" : "failed to parse certificate from server";
+            string whose = isCaller ? "failed to parse client certificate" : "failed to parse certificate from server";
             return new Verdict(null, new TlsRefusal(TlsRule.Certificate, $"tls: {whose}: {text}", "", "issue the certificate again"));
         }
+    }
+
+    private static byte[] DigestOf(IReadOnlyList<byte[]> sent)
+    {
+        byte[] digest = [];
+        foreach (byte[] der in sent)
+            digest = SHA256.HashData([.. digest, .. der]);
+        return digest;
     }
 
     private TlsRefusal Explain(CertificateRefusal refusal, X509Certificate2 leaf, string usage, string? host)
@@ -105,6 +130,12 @@ internal sealed class CertificateVerifier(
             CertificateRule.Usage => (TlsRule.Usage, settings.Flag("client-cert-auth"), DescribeUsage(refusal.Certificate, who, usage)),
             CertificateRule.UnknownAuthority when refusal.Error.Contains("insecure algorithm", StringComparison.Ordinal) => (TlsRule.UnknownAuthority, "",
                 "SHA-1 and MD5 signatures can be forged: issue the certificate again with SHA-256 (openssl: -sha256)"),
+            CertificateRule.Malformed => (TlsRule.Certificate, "", $"{who} has a field that Go's etcd cannot read either: issue it again"),
+            CertificateRule.Key =>
+                (TlsRule.Certificate, "", "issue the certificate again for an ECDSA key, or an RSA key of 2048 to 8192 bits"),
+            CertificateRule.UnknownAuthority when authorities?.Current.Pool.Damage is { } damage => (TlsRule.UnknownAuthority, CaFlag,
+                $"the file of this flag lacks the CA \"{SubjectName.FromDer(leaf.IssuerName)}\", "
+                + $"or it is the one that cannot be read ({damage}): add the CA, or issue it again"),
             CertificateRule.UnknownAuthority when settings.UnknownAuthorityFix is { } fix => (TlsRule.UnknownAuthority, "", fix),
             CertificateRule.UnknownAuthority => (TlsRule.UnknownAuthority, CaFlag,
                 $"add the CA \"{SubjectName.FromDer(leaf.IssuerName)}\" to the file of this flag, or issue the certificate from a CA in it; if an intermediate signed it, its file must follow the certificate with that intermediate"),
@@ -124,7 +155,7 @@ internal sealed class CertificateVerifier(
     /// <summary>Why a certificate that has passed a handshake would not pass one any more; null if nothing has ended it.</summary>
     public string? WhyEnded(X509Certificate2 leaf) => leaf.NotAfter.ToUniversalTime() < clock.GetUtcNow().UtcDateTime
         ? $"it expired at {leaf.NotAfter.ToUniversalTime():u}"
-        : revoked?.Current.Failure?.Message ?? revoked?.Current.Problem([leaf]) ?? Registry?.WhyRejected(leaf);
+        : revoked?.Current.Failure?.Message ?? revoked?.Current.Problem(RevocationList.SerialOf(leaf)) ?? Registry?.WhyRejected(leaf);
 
     /// <summary>What may change without the chain changing: the revocation list, and which of the verified callers may connect.</summary>
     private TlsRefusal? CheckRules(VerifiedCertificate verified, bool isCaller)
@@ -133,12 +164,13 @@ internal sealed class CertificateVerifier(
         RevocationList? list = revoked?.Current;
         if (isCaller && list?.Failure is { } unreadable)
             return new TlsRefusal(TlsRule.Certificate, unreadable.Message, settings.CrlFlag, unreadable.Cure, leaf);
-        // Not the trusted CA at the end of the chain: it often has the same small serial number as the first certificate that it issued.
-        if (list?.Problem(verified.Chain.SkipLast(1).DefaultIfEmpty(leaf)) is { } isRevoked)
+        if (list?.Problem(verified.Serials) is { } isRevoked)
         {
-            return new TlsRefusal(
-                TlsRule.Revoked, isRevoked, settings.CrlFlag,
-                "its CA has withdrawn this certificate: the other side needs a new one. Take the serial off the list only if it is there by mistake", leaf);
+            string cure = list.Problem(RevocationList.SerialOf(leaf)) is null
+                ? "a CA certificate in the other side's file has this serial: replace it, or remove it from that file if it is the root"
+                : "its CA has withdrawn this certificate: the other side needs a new one. "
+                    + "Take the serial off the list only if it is there by mistake";
+            return new TlsRefusal(TlsRule.Revoked, isRevoked, settings.CrlFlag, cure, leaf);
         }
         if (isCaller && Registry?.WhyRejected(leaf) is { } removed)
             return new TlsRefusal(TlsRule.Revoked, "tls: the certificate is revoked", "--ca-dir", removed, leaf);

@@ -1,12 +1,10 @@
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using Etcd.Tls.Material;
 
 namespace Etcd.Tls.Verification;
 
 /// <summary>Remembers which certificates have been verified, so that a client that connects again costs a look-up.</summary>
 /// <remarks>Thread-safe. Holds at most <see cref="Capacity"/> entries; when full it begins anew, which costs one verification per
-/// certificate. An entry counts only for the bundle of CAs that it was verified against.</remarks>
+/// certificate.</remarks>
 internal sealed class VerifiedCertificates
 {
     private const int Capacity = 4096;
@@ -23,27 +21,12 @@ internal sealed class VerifiedCertificates
         }
     }
 
-    /// <param name="der">The leaf.</param>
-    /// <param name="authorities">Who is trusted now.</param>
-    /// <param name="now">UTC.</param>
-    public VerifiedCertificate? Find(ReadOnlySpan<byte> der, AuthorityBundle? authorities, DateTime now)
+    /// <summary>How a leaf was last verified. The caller decides whether that still counts.</summary>
+    public VerifiedCertificate? Find(ReadOnlySpan<byte> der)
     {
         UInt128 key = KeyOf(der);
         lock (_lock)
-        {
-            return _entries.TryGetValue(key, out VerifiedCertificate? entry)
-                && ReferenceEquals(entry.Authorities, authorities) && now <= entry.ValidUntil && entry.Certificate.RawDataMemory.Span.SequenceEqual(der)
-                ? entry
-                : null;
-        }
-    }
-
-    /// <summary>Finds the chain with which a leaf was last verified, whatever the bundle and the time; empty if there is none.</summary>
-    public IReadOnlyList<X509Certificate2> FindLastChain(ReadOnlySpan<byte> der)
-    {
-        UInt128 key = KeyOf(der);
-        lock (_lock)
-            return _entries.GetValueOrDefault(key)?.Chain ?? [];
+            return _entries.GetValueOrDefault(key) is { } entry && entry.Certificate.RawDataMemory.Span.SequenceEqual(der) ? entry : null;
     }
 
     public void Add(VerifiedCertificate verified)

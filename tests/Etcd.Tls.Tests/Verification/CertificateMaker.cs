@@ -14,6 +14,9 @@ internal sealed record Traits
     /// <summary>Which of the maker's keys it has.</summary>
     public int Key { get; init; }
 
+    /// <summary>Takes the place of <see cref="Key"/>, for a certificate that signs nothing.</summary>
+    public PublicKey? PublicKey { get; init; }
+
     public bool? IsAuthority { get; init; } = false;
 
     public int? PathLength { get; init; }
@@ -80,7 +83,7 @@ internal sealed class CertificateMaker : IDisposable
         RSASignaturePadding padding = traits.IsPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1;
         var subject = new X500DistinguishedNameBuilder();
         subject.AddCommonName(traits.Subject);
-        var request = new CertificateRequest(subject.Build(), new PublicKey(_keys[traits.Key]), traits.Hash, padding);
+        var request = new CertificateRequest(subject.Build(), traits.PublicKey ?? new PublicKey(_keys[traits.Key]), traits.Hash, padding);
         if (traits.IsAuthority is { } isAuthority)
             request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, traits.PathLength is not null, traits.PathLength ?? 0, true));
         if (traits.KeyUsage is { } usage)

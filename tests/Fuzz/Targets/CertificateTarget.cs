@@ -21,7 +21,7 @@ internal sealed class CertificateTarget : FuzzTarget
 
     public override bool Accepts(byte[] input)
     {
-        Verdict verdict = _room.Verifier.CheckCaller(input, () => [_intermediate, input]);
+        Verdict verdict = _room.Verifier.CheckCaller(input, [_intermediate, input]);
         if (verdict.Accepted is null == verdict.Refusal is null)
             throw new InvalidOperationException("neither accepted nor refused");
         if (verdict.Accepted is { } accepted && accepted.Certificate.Subject != "CN=ann")

@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using Certificates.Generating;
+using Certificates.Roles;
+using Etcd.TestKit;
+
+namespace Certificates;
+
+public sealed class CertificateTests
+{
+    private const int RolesAtOnce = 4;
+
+    [Fact]
+    public void SetUps_InEveryRole_AreJudgedAsByGo()
+    {
+        RealTool.RequirePrivateNetwork();
+        var roles = new ConcurrentQueue<Role>((Variable("ROLES")?.Split(',').Select(static name => Role.All.Single(one => one.Name == name))
+            ?? Role.All)
+            .Where(static role => role.IsPlayedBy(Maker.Theirs[0])));
+        var shrinkLimit = TimeSpan.FromSeconds(int.Parse(Variable("SHRINK_SECONDS") ?? "180", provider: null));
+        ITestOutputHelper output = TestContext.Current.TestOutputHelper!;
+        Outcome[] found = [.. Threads.Run(Enumerable.Range(0, RolesAtOnce), _ =>
+        {
+            var own = new List<Outcome>();
+            while (roles.TryDequeue(out Role? role))
+                own.AddRange(new Search(role, shrinkLimit, output.WriteLine).Run(SetUpsOf(role)));
+            return own;
+        }).SelectMany(static own => own)];
+        Assert.True(found.Length == 0,
+            $"fix these, or add them to ListedDifferences and the manual:\n{string.Join('\n', found.AsEnumerable())}");
+    }
+
+    [Fact]
+    public void ListedDifferences_AreRowsOfTheManual()
+    {
+        string[] lines = File.ReadAllLines(Path.Combine(Golden.Root, "../../docs/compat/security.md"));
+        string topics = string.Join('\n', lines.Select(static line => line.Split('|').ElementAtOrDefault(1)));
+        Assert.All(ListedDifferences.Rows, row => Assert.Contains(row, topics, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void FromSeed_TheSameSeed_GivesTheSetUpThatAReportNames() => Assert.All(
+        Enumerable.Range(1, 100), static seed =>
+            Assert.Equal(SetUp.FromSeed(seed).Variations, SetUp.Parse($"{SetUp.FromSeed(seed)}").Variations));
+
+    private static IEnumerable<SetUp> SetUpsOf(Role role)
+    {
+        if (Variable("SETUPS") is { } given)
+            return given == "each" ? SetUp.Catalog.Select(static one => SetUp.Parse(one.Name)) : given.Split('|').Select(SetUp.Parse);
+        int[] seeds =
+            [.. (Variable("SEEDS") ?? (Tier.IsLong ? "1-2000" : "1-200")).Split('-').Select(static one => int.Parse(one, provider: null))];
+        // Roles with the same stride take different seeds.
+        return Enumerable.Range(seeds[0], seeds[^1] - seeds[0] + 1)
+            .Where(seed => seeds.Length == 1 || (seed + role.Name.Length) % role.Stride == 0).Select(SetUp.FromSeed);
+    }
+
+    private static string? Variable(string name) =>
+        Environment.GetEnvironmentVariable("ETCD_CERTIFICATE_" + name) is { Length: > 0 } value ? value : null;
+}

@@ -29,13 +29,17 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         },
         new(Service, "Renew", call => RespondAsync(call, RenewAsync))
         {
-            Right = rights.WithValidCertificate(rights.User), Cost = Costs.Small, Verb = Verbs.RenewCertificate,
+            Right = rights.WithValidCertificate(UserOrProxy), Cost = Costs.Small, Verb = Verbs.RenewCertificate,
         },
         new(Service, "Rotate", call => RespondAsync(call, RotateAsync))
         {
             Right = rights.WithValidCertificate(rights.RootAfterCatchingUp), Cost = Costs.Small, Verb = Verbs.RotateCas,
         },
     ];
+
+    /// <summary>A proxy's certificate stands for no user. A renewal checks that the certificate is a present client's.</summary>
+    private Right UserOrProxy => call =>
+        call.Connection is { ClientCertificate: not null, CommonName: null or "" } ? default : rights.User(call);
 
     private async Task<IMessage> IssueAsync(CertificateServices services, ServerCall call)
     {

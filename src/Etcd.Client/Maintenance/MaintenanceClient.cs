@@ -75,6 +75,12 @@ public sealed class MaintenanceClient
         _connection.SendAsync(
             MaintenanceMethods.IssueCertificate, new IssueRequest { Name = client, Csr = csr }, Calls.Repeatable, cancellationToken);
 
+    /// <summary>The same for a gRPC proxy. The certificate has no common name, so it stands for no user.</summary>
+    public Task<CertificateResponse> IssueProxyCertificateAsync(string client, string csr, CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(
+            MaintenanceMethods.IssueCertificate, new IssueRequest { Name = client, Csr = csr, ForProxy = true }, Calls.Repeatable,
+            cancellationToken);
+
     /// <summary>Has a managed cluster sign the certificate of this client again, for the same key.</summary>
     /// <remarks>Store it, and connect with it once: a rotation of the CAs waits for that.</remarks>
     public Task<CertificateResponse> RenewCertificateAsync(CancellationToken cancellationToken = default) =>

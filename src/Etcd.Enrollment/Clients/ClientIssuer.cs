@@ -41,7 +41,8 @@ public sealed class ClientIssuer(
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)
             throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --prefix PREFIX");
         CertificateIssuer issuer = await keeper.NewIssuerAsync();
-        string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []);
+        Holder holder = Holder.Client(role.Client, role.Generation) with { IsProxy = request.ForProxy };
+        string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, holder, []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         ListEntry entry = EntryOf(certificate);
         bool isNewKey = !list.Current.Has(entry);

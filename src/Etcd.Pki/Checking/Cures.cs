@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 
@@ -26,8 +27,10 @@ internal sealed class Cures
     {
         { OrganizationalUnit: [var unit] } when unit.StartsWith(ClusterCertificates.MemberUnit, StringComparison.Ordinal) =>
             "its member renews it while it runs; if it runs, see why it cannot: etcdctl doctor",
-        { OrganizationalUnit: [var unit] } subject when unit.StartsWith(ClusterCertificates.ClientUnit, StringComparison.Ordinal) =>
-            expired ? $"as root: etcdctl client add {ShellWord.Quote(subject.CommonName)}" : "with its settings: etcdctl client renew",
+        { OrganizationalUnit: [var unit] } when unit.StartsWith(ClusterCertificates.ClientUnit, StringComparison.Ordinal) =>
+            expired && Holder.Of(certificate) is var client
+                ? $"as root: etcdctl client add {ShellWord.Quote(client.Name)}{(client.IsProxy ? " --proxy" : "")}"
+                : "with its settings: etcdctl client renew",
         _ => null,
     };
 

@@ -11,6 +11,9 @@ namespace Etcd.Pki.Managed;
 /// <param name="Generation">Tells a client from an earlier one of the same name; empty for others.</param>
 internal sealed record Holder(string Name, ulong MemberId, string Generation)
 {
+    /// <summary>A client whose certificate has no common name, and so stands for no user. Its unit is the name of its role.</summary>
+    public bool IsProxy { get; init; }
+
     /// <summary>Of <c>etcdctl client add</c>, or root on a member.</summary>
     public bool IsClient => Generation.Length > 0 || (Name == "root" && MemberId != 0);
 
@@ -26,6 +29,8 @@ internal sealed record Holder(string Name, ulong MemberId, string Generation)
     {
         var subject = SubjectName.FromDer(certificate.SubjectName);
         string unit = subject.OrganizationalUnit is [var only] ? only : "";
+        if (subject.CommonName.Length == 0 && ClientRole.Parse(unit) is { } role)
+            return Client(role.Client, role.Generation) with { IsProxy = true };
         if (unit.StartsWith(ClientUnit, StringComparison.Ordinal))
             return Client(subject.CommonName, unit[ClientUnit.Length..]);
         return unit.StartsWith(MemberUnit, StringComparison.Ordinal)
@@ -36,9 +41,10 @@ internal sealed record Holder(string Name, ulong MemberId, string Generation)
 
     public SubjectName ToSubject() => new()
     {
-        CommonName = Name,
+        CommonName = IsProxy ? "" : Name,
         Organization = ["etcd"],
-        OrganizationalUnit = Generation.Length > 0 ? [ClientUnit + Generation]
+        OrganizationalUnit = IsProxy ? [new ClientRole(Name, Generation).Name]
+            : Generation.Length > 0 ? [ClientUnit + Generation]
             : MemberId != 0 ? [MemberUnit + MemberId.ToString("x", CultureInfo.InvariantCulture)]
             : [],
     };

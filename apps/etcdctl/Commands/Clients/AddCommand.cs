@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
@@ -27,9 +28,11 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private bool IsReadOnly => invocation.Flags.IsOn("read-only");
 
+    private bool IsProxy => invocation.Flags.IsOn("proxy");
+
     public static Command Create() => new Command
     {
-        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes) [--out <dir>]",
+        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes | --proxy) [--out <dir>]",
         Short = "Makes a user with a role, a key, a certificate and ready-made settings",
         Long = """
             Makes a user, a role with the given permissions, and in --out a key, a certificate, the CA and etcdctl.env. Only a CSR is
@@ -44,6 +47,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Flag.Text("prefix", "", "keys that the client may read and write; may be repeated"),
         Flag.Bool("read-only", value: false, "the client may only read the keys of --prefix"),
         Flag.Bool("kubernetes", value: false, "for a kube-apiserver: grant /registry/ (or --prefix) and compaction, and print its flags"),
+        Flag.Bool("proxy", value: false, "for etcd grpc-proxy: the certificate stands for no user, and the proxy's clients log in"),
         Flag.Text("role", "", "an existing role that the client also gets, such as root; may be repeated"),
         Flag.Text("out", "", "folder for its files (default: its name)"),
         Flag.Text("install-dir", "", "where that folder will be on the client's machine, for the paths in etcdctl.env (default: --out)"),
@@ -56,6 +60,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         var kubernetes = KubernetesClient.From(flags);
         if (flags.IsOn("read-only") && !flags.IsChanged("prefix"))
             throw Invocation.BadArguments("--read-only applies to the keys of --prefix, which is not given");
+        if (flags.IsOn("proxy") && (kubernetes is not null || flags.IsChanged("prefix") || flags.IsChanged("role")))
+            throw Invocation.BadArguments("--proxy takes no permissions: each of the proxy's clients logs in, and has its own");
         // A variable that is not set must not open all keys.
         if (flags.Find("prefix")!.Values.Contains(""))
             throw Invocation.BadArguments("--prefix is empty; for all keys, grant a role that has them with --role");
@@ -64,7 +70,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         var folder = new ClientFolder(path, flags.Text("install-dir") is { Length: > 0 } there ? Path.GetFullPath(there) : path);
         string? csr = PkiCommands.Guard(() =>
         {
-            folder.CheckIsFreeFor(name);
+            folder.CheckIsFreeFor(name, flags.IsOn("proxy"));
             string? text = flags.IsChanged("csr") ? InputFile.ReadText(flags.Text("csr")) : null;
             if (text is not null)
                 folder.CheckIsFreeFor(CsrReader.Read(text).PublicKey);
@@ -80,7 +86,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     {
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
-        if (roles is null or [] && !Keys.Any() && Roles.Count == 0)
+        if (roles is null or [] && !Keys.Any() && Roles.Count == 0 && !IsProxy)
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
         await CheckRolesAsync();
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
@@ -99,7 +105,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         string[] endpoints = await FindEndpointsAsync();
         PkiCommands.Guard(() => folder.WriteSettings(endpoints));
         await new ArchiveWait(invocation, client).RunAsync("would reject the new certificate");
-        Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null);
+        Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null, endpoints);
         if (kubernetes is not null)
             invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, endpoints));
         PkiCommands.WarnOnSealedMember(invocation, [folder.KeyFile]);
@@ -114,8 +120,15 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         IssuedList? list = await _accounts.ReadKeysAsync();
         var own = new ClientFiles(invocation.Settings!.Tls.Cert, invocation.Settings.Tls.CaCert);
         string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list, own.FindKeyType()));
-        CertificateResponse response =
-            await ClientCommands.ManagedAsync(client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
+        CertificateResponse response = await ClientCommands.ManagedAsync(IsProxy
+            ? client.Maintenance.IssueProxyCertificateAsync(name, csr, invocation.Interrupted)
+            : client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
+        using X509Certificate2 issued = PkiCommands.Guard(() => CertificateReader.ReadOne(response.Certificate));
+        if (Holder.Of(issued).IsProxy != IsProxy)
+        {
+            throw new ExitException(
+                ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
+        }
         PublicKey key = CsrReader.Read(csr).PublicKey;
         return ClientCommands.Store(folder.Files, response, key);
     }
@@ -165,12 +178,17 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             .SelectMany(static member => member.ClientURLs).Distinct(StringComparer.Ordinal)];
     }
 
-    private void Report(string? rights, bool existed, DateTimeOffset end, bool hasKey)
+    private void Report(string? rights, bool existed, DateTimeOffset end, bool hasKey, string[] endpoints)
     {
         string use = $". {ShellWord.Quote(folder.InstalledSettings)}";
+        string start = !IsProxy ? $"To act as {name}:\n  {use}" : "To start the proxy, with flags for its own address and TLS:\n"
+            + $"  etcd grpc-proxy start --endpoints {ShellWord.Quote(string.Join(',', endpoints))} "
+            + $"--cacert {ShellWord.Quote(folder.InstalledTrust)} --cert {ShellWord.Quote(folder.InstalledCertificate)} "
+            + $"--key {ShellWord.Quote(folder.InstalledKey)}";
         invocation.Terminal.Out.Write(
-            $"Client {name} {(existed ? "has a new certificate" : "added")}: {rights}\nThe certificate is valid until {end:u}.\n"
+            $"Client {name} {(existed ? "has a new certificate" : "added")}: {(IsProxy ? "a proxy, whose clients log in" : rights)}\n"
+            + $"The certificate is valid until {end:u}.\n"
             + (hasKey ? "" : $"Put the key of the CSR at {folder.InstalledKey}.\n")
-            + $"To act as {name}:\n  {use}\nTo renew the certificate, daily from cron:\n  {use} && etcdctl client renew\n");
+            + $"{start}\nTo renew the certificate, daily from cron:\n  {use} && etcdctl client renew\n");
     }
 }

@@ -42,11 +42,13 @@ internal sealed class ClientFolder(string folder, string installed)
         }
     }
 
-    /// <exception cref="PkiException">It has another name's files.</exception>
-    public void CheckIsFreeFor(string name)
+    /// <exception cref="PkiException">It has another name's files, or those of a proxy and is meant for none.</exception>
+    public void CheckIsFreeFor(string name, bool isProxy)
     {
         if (Owner is { } owner && owner.Name != name)
             throw new PkiException($"{folder} has the certificate of \"{owner.Name}\"", "name another folder with --out");
+        if (Owner is { IsProxy: true } && !isProxy)
+            throw new PkiException($"{folder} has the certificate of a proxy", "add --proxy, or name another folder with --out");
     }
 
     /// <param name="trustFile">With which the caller verifies its cluster.</param>

@@ -69,7 +69,8 @@ internal static class RenewCommand
         Holder holder = Holder.Of(own);
         string fix = holder.MemberId != 0
             ? $"start member {holder.MemberId:x}, which renews it"
-            : $"as root, run: etcdctl client add {ShellWord.Quote(holder.Name)} --out {ShellWord.Quote(folder)}";
+            : $"as root, run: etcdctl client add {ShellWord.Quote(holder.Name)} --out {ShellWord.Quote(folder)}"
+                + (holder.IsProxy ? " --proxy" : "");
         throw new ExitException(ExitCode.Error, $"the certificate expired at {own.End():u} and cannot be renewed; {fix}");
     }
 

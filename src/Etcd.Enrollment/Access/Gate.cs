@@ -4,6 +4,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Rotating;
 using Etcd.Server;
 using Etcd.Server.Workers;
 using Etcd.Store.Auth;
@@ -98,7 +99,7 @@ public sealed class Gate : IDisposable
 
     private bool HasClient(Holder client) => _member.Auth.Current.HasRole(client.Name, new ClientRole(client.Name, client.Generation).Name);
 
-    private CaKind KindOf(string issuer)
+    private CaKind KindOf(CaReference issuer)
     {
         // A member that cannot read its CAs goes on serving with the bundles that it has.
         if (_keeper.Authority is not { } authority)
@@ -152,23 +153,25 @@ public sealed class Gate : IDisposable
 
     private sealed class Issuers
     {
-        private readonly Dictionary<string, CaKind> _kinds = new(StringComparer.Ordinal);
+        private readonly Dictionary<CaReference, CaKind> _kinds = [];
         private readonly CaKind _ofOthers;
 
         public Issuers(ClusterAuthority authority)
         {
             Authority = authority;
             if (authority.Bridge.Kept is { } kept)
-                _kinds[kept.Subject] = CaKind.Kept;
+                _kinds[kept.Reference] = CaKind.Kept;
             foreach (CaSet set in authority.Trusted)
-                _kinds[set.Client.Subject] = _kinds[set.Peer.Subject] = set.Kind;
+                _kinds[set.Client.Reference] = _kinds[set.Peer.Reference] = set.Kind;
             // The operator's own CA may have intermediates.
             _ofOthers = authority.Current.Kind == CaKind.Adopted ? CaKind.Adopted : CaKind.Unknown;
         }
 
         public ClusterAuthority Authority { get; }
 
-        public CaKind KindOf(string issuer) => _kinds.GetValueOrDefault(issuer, _ofOthers);
+        public CaKind KindOf(CaReference issuer) => _kinds.TryGetValue(issuer, out CaKind kind)
+            ? kind
+            : _kinds.Where(ca => ca.Key.Fits(issuer)).Select(static ca => ca.Value).FirstOrDefault(_ofOthers);
     }
 
     private sealed class Connection(Gate owner, Credential credential, Action close) : IDisposable

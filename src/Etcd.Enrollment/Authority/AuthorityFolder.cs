@@ -32,12 +32,7 @@ internal static class AuthorityFolder
         try
         {
             lock (Lock)
-            {
-                if (files.Exists(rotation))
-                    return ClusterAuthority.Parse(files.ReadSecretText(rotation));
-                var current = new CaSet(ReadClientCa(files, folder), ReadCa(files, PeerPath(folder)));
-                return new ClusterAuthority(current) { Bridge = ReadBridge(files, folder) };
-            }
+                return files.Exists(rotation) ? ClusterAuthority.Parse(files.ReadSecretText(rotation)) : ReadSingleFiles(folder, files);
         }
         catch (PkiException error)
         {
@@ -81,7 +76,10 @@ internal static class AuthorityFolder
                 WriteCa(files, KeptPath(folder), kept);
             else
                 unused.AddRange([KeptPath(folder).Certificate, KeptPath(folder).Key]);
-            files.Clean(folder, [.. unused, rotation]);
+            // An earlier release would misread the single files of a renamed CA. The version in this file stops it.
+            if (!authority.Current.Client.IsRenamed)
+                unused.Add(rotation);
+            files.Clean(folder, [.. unused]);
         }
     }
 
@@ -90,9 +88,26 @@ internal static class AuthorityFolder
     /// <exception cref="PkiException">A file cannot be written.</exception>
     public static void FinishWrite(string folder, ClusterAuthority stored, ManagedFiles files)
     {
-        if (stored.Next is null && files.Exists(Path.Combine(folder, RotationFile)))
+        if (stored.Next is null && files.Exists(Path.Combine(folder, RotationFile)) && !IsComplete(folder, stored, files))
             Write(folder, stored, files);
     }
+
+    /// <summary>For a renamed CA, the rotation file stays after a complete <see cref="Write"/>.</summary>
+    private static bool IsComplete(string folder, ClusterAuthority stored, ManagedFiles files)
+    {
+        try
+        {
+            return stored.Current.Client.IsRenamed && ReadSingleFiles(folder, files) == stored
+                && files.Exists(KeptPath(folder).Key) == (stored.Bridge.Kept is not null);
+        }
+        catch (PkiException)
+        {
+            return false;
+        }
+    }
+
+    private static ClusterAuthority ReadSingleFiles(string folder, ManagedFiles files) =>
+        new(new CaSet(ReadClientCa(files, folder), ReadCa(files, PeerPath(folder)))) { Bridge = ReadBridge(files, folder) };
 
     private static PairPath ClientPath(string folder) => new(Path.Combine(folder, "ca"));
 

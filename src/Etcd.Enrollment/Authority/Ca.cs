@@ -5,7 +5,9 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -27,13 +29,25 @@ public sealed record Ca(string CertificatePem, string KeyPem)
 
     public static byte[] PinOf(X509Certificate2 certificate) => SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 
+    public string Subject => Reference.Name;
+
     /// <summary>As the certificates that it has issued name it.</summary>
-    public string Subject
+    internal CaReference Reference
     {
         get
         {
             using X509Certificate2 certificate = ReadCertificate();
-            return certificate.Subject;
+            return CaReference.To(certificate);
+        }
+    }
+
+    /// <summary>Whether a company's CA has changed its subject so far that an earlier release would misread it.</summary>
+    internal bool IsRenamed
+    {
+        get
+        {
+            using X509Certificate2? certificate = Company is null ? null : ReadCertificate();
+            return certificate is not null && CaNames.IsRenamed(certificate);
         }
     }
 
@@ -56,7 +70,26 @@ public sealed record Ca(string CertificatePem, string KeyPem)
     /// <summary>Leaves the key out.</summary>
     public override string ToString() => Convert.ToHexStringLower(Pin);
 
-    internal bool Is(byte[] certificateDer) => PemBlock.Write("CERTIFICATE", certificateDer) == CertificatePem;
+    /// <summary>By name and key.</summary>
+    internal bool Is(X509Certificate2 certificate)
+    {
+        using X509Certificate2 own = ReadCertificate();
+        return CaReference.IsSameCa(own, certificate);
+    }
+
+    /// <summary>False also for bytes that are not a certificate.</summary>
+    internal bool Is(byte[] certificateDer)
+    {
+        try
+        {
+            using X509Certificate2 certificate = CertificateReader.ReadDer(certificateDer);
+            return Is(certificate);
+        }
+        catch (PkiException)
+        {
+            return false;
+        }
+    }
 
     /// <param name="chain">As it was stored; empty for none.</param>
     /// <exception cref="PkiException">The chain is cut off, or is that of another CA.</exception>
@@ -64,7 +97,7 @@ public sealed record Ca(string CertificatePem, string KeyPem)
     {
         var company = new CompanyChain(string.Concat(chain.Select(static block => PemBlock.Write("CERTIFICATE", block.Bytes))));
         return company.Pem.Length == 0 ? this
-            : company.Certificates is [var first, .., var root] && first.Subject == Subject && CompanyChain.IsRoot(root)
+            : company.Certificates is [var first, .., var root] && Is(first) && CompanyChain.IsRoot(root)
                 ? this with { Company = company }
             : throw new PkiException($"the company's certificates do not lead from \"{Subject}\" to a root");
     }
@@ -74,8 +107,9 @@ public sealed record Ca(string CertificatePem, string KeyPem)
     {
         using X509Certificate2 certificate = ReadCertificate();
         using PrivateKey key = PrivateKeyReader.Read(KeyPem);
-        return CertificateUsage.IsAuthority(certificate) && key.Matches(certificate.PublicKey)
-            ? this
-            : throw new PkiException($"\"{certificate.Subject}\" is not a CA certificate, or the key is not its own");
+        // A certificate of version 1 has no extensions. Go, OpenSSL and Java take it for a CA if it is a root.
+        if (!CertificateUsage.IsAuthority(certificate) && !(certificate.Version == 1 && CompanyChain.IsRoot(certificate)))
+            throw new PkiException($"\"{certificate.Subject}\" is not a CA certificate: its basicConstraints lack CA:true");
+        return key.Matches(certificate.PublicKey) ? this : throw new PkiException($"the key is not that of \"{certificate.Subject}\"");
     }
 }

@@ -58,6 +58,7 @@ public sealed record ClusterAuthority
 
     /// <summary>The version that a member must read to take part in a rotation from here.</summary>
     internal int NeededVersion => HasMlDsa || Trusted.Any(static set => set.HasNewerPeerCa) ? KeyTypeVersion
+        : Bridge.HasRoot || Trusted.Any(static set => set.Client.IsRenamed) ? 4
         : AwaitsCompany || Trusted.Any(static set => set.Client.Company is not null) ? 3
         : 2;
 
@@ -113,15 +114,6 @@ public sealed record ClusterAuthority
     {
         using X509Certificate2? kept = role == EtcdRole.Server ? Bridge.Kept?.ReadCertificate() : null;
         return kept is not null && now + s_keptMargin < kept.End() ? Bridge.Kept! : SignerOf(role);
-    }
-
-    /// <summary>The cross-signed CAs that follow a certificate of that kind in its file.</summary>
-    public string ChainOf(EtcdRole role, DateTimeOffset now)
-    {
-        if (role != EtcdRole.Server)
-            return "";
-        using X509Certificate2 signer = SignerOf(role, now).ReadCertificate();
-        return CrossCertificates.ChainOf(signer, Bridge.CrossSigned, now);
     }
 
     /// <summary>Everything, private keys included.</summary>

@@ -1,11 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Cluster;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Names;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -37,23 +35,10 @@ public sealed record CompanyChain(string Pem)
     {
         if (!HasNameConstraints)
             return [];
-        (IReadOnlyList<X509Certificate2> chain, DateTimeOffset end) = (Certificates, End);
-        return [.. hosts.Where(host => TryServer(ca, chain[0], chain, [host], end).Refusal is not null)];
+        (X509Certificate2[] chain, DateTimeOffset end) = ([.. Certificates], End);
+        return [.. hosts.Where(host => new ChainTrial(ca, chain[0], chain[..^1], end, host).FindPath([chain[^1]]) is [])];
     }
 
-    /// <summary>Issues a server certificate, and verifies it like a client that trusts only the roots among the given ones.</summary>
-    /// <param name="signed">The company's certificate for the CA's key.</param>
-    internal static ChainVerdict TryServer(
-        Ca ca, X509Certificate2 signed, IReadOnlyList<X509Certificate2> given, string[] hosts, DateTimeOffset now)
-    {
-        using PrivateKey key = PrivateKeyReader.Read(ca.KeyPem);
-        var name = new SubjectName { CommonName = "trial" };
-        var leaf = new ClusterCertificates.Leaf(signed.PublicKey, EtcdRole.Server, name, AlternativeNames.FromHosts(hosts));
-        return ChainVerifier.Verify(
-            PemBlock.ReadAll(ClusterCertificates.Sign(leaf, signed, key, now.AddMinutes(-1), now.AddMinutes(1)))[0].Bytes,
-            new CertificatePool(given.Where(static link => !IsRoot(link))), new CertificatePool(given.Where(IsRoot)),
-            ChainVerifier.ServerUsage, host: null, now.UtcDateTime);
-    }
-
-    internal static bool IsRoot(X509Certificate2 certificate) => certificate.Subject == certificate.Issuer;
+    /// <summary>Whether it names itself as its issuer. No client checks the signature of a root.</summary>
+    internal static bool IsRoot(X509Certificate2 certificate) => CaReference.ToIssuerOf(certificate).Fits(CaReference.To(certificate));
 }

@@ -7,14 +7,13 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
 /// <summary>Asks a company's CA to sign the key of a new CA of the clients, and checks what comes back.</summary>
 internal static class CompanyRequest
 {
-    private const string SignAgain = "have the request signed again as an intermediate CA (docs/secure/company-root.md#sign-the-request)";
-
     /// <returns>A CSR in PEM for a CA that signs server certificates only.</returns>
     public static string Create(Ca ca)
     {
@@ -35,65 +34,64 @@ internal static class CompanyRequest
     /// <summary>The CA under the company's root. It must not have signed anything yet, because it gets a new certificate.</summary>
     /// <param name="pem">The signed certificate, the root and those between them, in any order.</param>
     /// <param name="hosts">The names that the members' server certificates need.</param>
+    /// <param name="present">The chain of the CA that it replaces, whose root is tried too.</param>
     /// <exception cref="PkiException">A client that trusts only that root would reject the members.</exception>
-    public static Ca Complete(Ca ca, string pem, IEnumerable<string> hosts, DateTimeOffset now)
+    public static Ca Complete(Ca ca, string pem, IEnumerable<string> hosts, DateTimeOffset now, CompanyChain? present = null)
     {
         using X509Certificate2 own = ca.ReadCertificate();
         using PrivateKey key = PrivateKeyReader.Read(ca.KeyPem);
-        IReadOnlyList<X509Certificate2> given = CertificateReader.ReadAll(pem);
+        X509Certificate2[] given = [.. CertificateReader.ReadAll(pem).OrderByDescending(static one => one.End())];
         X509Certificate2 signed = given.FirstOrDefault(one => key.Matches(one.PublicKey) && !CompanyChain.IsRoot(one))
             ?? throw new PkiException(
                 $"no given certificate is for the key of the request \"{own.Subject}\"",
                 "have the latest request signed; --ca-request FILE writes it again");
-        CheckSigned(signed, own);
+        CheckSigned(signed);
         if (!given.Any(CompanyChain.IsRoot))
             throw new PkiException("the company's root is missing", "name it too: --ca-certificate SIGNED.pem,ROOT.pem");
-        foreach (X509Certificate2 link in given)
-            CheckForOtherClients(link);
-        ChainVerdict verdict = CompanyChain.TryServer(ca, signed, given, [], now);
-        if (verdict.Refusal is { } refusal)
-            throw new PkiException($"a client with the company's root would reject the members: {refusal.Error}", FixFor(refusal.Rule));
-        var chain = new CompanyChain(string.Concat(verdict.Chain!.Skip(1).Select(static link => PemBlock.Write("CERTIFICATE", link.Span))));
-        return chain.FindForbidden(ca, hosts.Distinct()) is [_, ..] forbidden
-            ? throw new PkiException(
+        X509Certificate2[] path = ChoosePath(ca, signed, [.. given, .. present?.Certificates.TakeLast(1) ?? []], now);
+        var chain = new CompanyChain(string.Concat(path.Select(static link => PemBlock.Write("CERTIFICATE", link.RawData))));
+        if (chain.FindForbidden(ca, hosts.Distinct()) is [_, ..] forbidden)
+        {
+            throw new PkiException(
                 $"the name constraints of the company's certificates forbid {string.Join(", ", forbidden)}",
-                "have the request signed again with those names permitted, or give the members other names")
-            : new Ca(ClusterCertificates.SelfSignAs(signed, key, own.Start(), own.End()), ca.KeyPem) { Company = chain };
+                "have the request signed again with those names permitted, or give the members other names");
+        }
+        string twin = ClusterCertificates.SelfSignAs(path[0], key, own.Start(), own.End(), CaNames.KeepPlace(own, path[0]));
+        return new Ca(twin, ca.KeyPem) { Company = chain };
     }
 
-    private static void CheckSigned(X509Certificate2 signed, X509Certificate2 own)
+    /// <summary>Why clients reject a company's chain although they trust its root. Strict ones reject many a sound root, so they do not
+    /// count.</summary>
+    public static Rejection[] Judge(Ca ca, X509Certificate2[] path, DateTimeOffset now) =>
+        [.. new ChainTrial(ca, path[0], path[..^1], now).Judge([path[^1]]).Where(static one => one.Kind != ClientKind.StrictOpenSsl)];
+
+    /// <summary>A company's bundle may lead to several roots, and have certificates that do not matter.</summary>
+    /// <returns>The path that lasts longest, and then passes the most roots.</returns>
+    private static X509Certificate2[] ChoosePath(Ca ca, X509Certificate2 signed, X509Certificate2[] given, DateTimeOffset now)
     {
-        if (!CertificateUsage.IsAuthority(signed)
-            || signed.Extensions.OfType<X509KeyUsageExtension>().Any(static use => !use.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign)))
-        {
-            throw new PkiException("the signed certificate has no right to sign: it needs CA:true and the usage keyCertSign", SignAgain);
-        }
-        if (CaNames.GenerationOf(signed) != CaNames.GenerationOf(own) || CaNames.LineageOf(signed) != CaNames.LineageOf(own))
-        {
-            throw new PkiException(
-                $"the signed certificate has the subject \"{signed.Subject}\", and must keep OU and serialNumber of \"{own.Subject}\"",
-                $"{SignAgain}; in Vault with use_csr_values=true, and in `openssl ca` with -preserveDN");
-        }
+        X509Certificate2[] between = [.. given.Where(static one => !CompanyChain.IsRoot(one))];
+        X509Certificate2[] roots = [.. given.Where(root => CompanyChain.IsRoot(root) && between.Any(one => one.Issuer == root.Subject))];
+        var trial = new ChainTrial(ca, signed, between, now);
+        X509Certificate2[][] paths =
+        [
+            .. roots.Select(root => trial.FindPath([root])).Where(static path => path.Length > 1)
+                .OrderByDescending(static path => path.Min(static link => link.End()))
+                .ThenByDescending(path => path.Count(link => roots.Any(root => CaReference.IsSameCa(root, link)))),
+        ];
+        if (paths.FirstOrDefault(path => Judge(ca, path, now) is []) is { } sound)
+            return sound;
+        Rejection[] rejections = paths is [var best, ..] ? Judge(ca, best, now) : trial.Judge(roots);
+        throw new PkiException(Rejection.Describe(rejections, "the company's root"), rejections[0].Fix);
     }
 
-    /// <summary>What Go's rules accept, and OpenSSL or Java reject.</summary>
-    private static void CheckForOtherClients(X509Certificate2 link)
+    private static void CheckSigned(X509Certificate2 signed)
     {
-        if (NameConstraints.LimitSubjects(link))
-        {
-            throw new PkiException(
-                $"\"{link.Subject}\" has a name constraint on subjects (dirName), which the members' certificates do not meet",
-                $"{SignAgain}, with constraints on host names and addresses only");
-        }
-        using RSA? rsa = link.GetRSAPublicKey();
-        if (rsa is { KeySize: < KeySpec.SmallestRsaBits })
-            throw new PkiException($"\"{link.Subject}\" has an RSA key of only {rsa.KeySize} bits", $"{SignAgain}, by another CA");
+        string? problem = !CertificateUsage.IsAuthority(signed)
+            || signed.Extensions.OfType<X509KeyUsageExtension>().Any(static use => !use.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign))
+                ? "has no right to sign: it needs CA:true and the usage keyCertSign"
+            : signed.Subject.Length == 0 ? "has an empty subject, which no CA may have"
+            : null;
+        if (problem is not null)
+            throw new PkiException($"the signed certificate {problem}", ChainTrial.SignAgain);
     }
-
-    private static string FixFor(CertificateRule rule) => rule switch
-    {
-        CertificateRule.UnknownAuthority => "give --ca-certificate the right root, and every certificate between it and the signed one",
-        CertificateRule.Expired or CertificateRule.NotYetValid => $"check this machine's clock; if it is right, {SignAgain}",
-        _ => $"{SignAgain}, for servers, by a CA whose path length allows one more",
-    };
 }

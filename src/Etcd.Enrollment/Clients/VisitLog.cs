@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 using static Etcd.Pki.Cluster.ClusterCertificates;
 
@@ -91,9 +92,9 @@ public sealed class VisitLog(TimeProvider clock)
         }
     }
 
-    /// <param name="newCa">Subject of the new CA of the clients.</param>
+    /// <param name="newCa">The new CA of the clients.</param>
     /// <param name="isRemoved">Such a holder cannot come back.</param>
-    internal List<CallerVisit> Report(string newCa, Func<Holder, bool> isRemoved)
+    internal List<CallerVisit> Report(CaReference newCa, Func<Holder, bool> isRemoved)
     {
         DateTimeOffset now = clock.GetUtcNow();
         lock (_lock)
@@ -105,7 +106,7 @@ public sealed class VisitLog(TimeProvider clock)
                     Name = row.Key.Holder.Name,
                     Address = row.Key.Address,
                     Key = row.Key.Key,
-                    HasNewCa = row.Key.Issuer == newCa,
+                    HasNewCa = row.Key.Issuer.Fits(newCa),
                     IsConnected = row.Value.Open.Count > 0,
                     IsReconnecting = row.Value.Asked is { } asked && clock.GetElapsedTime(asked) < Grace + s_comeBack
                         && (row.Value.Open.Count > 0 || clock.GetElapsedTime(row.Value.Ended) < s_comeBack),
@@ -119,13 +120,13 @@ public sealed class VisitLog(TimeProvider clock)
     /// <summary>Go's client reads its certificate at each handshake, but keeps a connection for ever. This makes such callers show
     /// what they have, while the old CA still counts.</summary>
     /// <param name="renewed">Names of callers that have a certificate of the new CA.</param>
-    /// <param name="newCa">Subject of the new CA of the clients.</param>
-    internal void AskToReconnect(IReadOnlyCollection<string> renewed, string newCa)
+    /// <param name="newCa">The new CA of the clients.</param>
+    internal void AskToReconnect(IReadOnlyCollection<string> renewed, CaReference newCa)
     {
         List<Connection> asked = [];
         lock (_lock)
         {
-            foreach ((Visitor visitor, Visit visit) in _visits.Where(row => row.Key.Issuer != newCa && row.Value.Open.Count > 0))
+            foreach ((Visitor visitor, Visit visit) in _visits.Where(row => !row.Key.Issuer.Fits(newCa) && row.Value.Open.Count > 0))
             {
                 if (!renewed.Contains(visitor.Holder.Name) || (visit.Asked is { } last && clock.GetElapsedTime(last) < s_askAgain))
                     continue;
@@ -151,7 +152,7 @@ public sealed class VisitLog(TimeProvider clock)
             _visits.Remove(visitor);
     }
 
-    private sealed record Visitor(Holder Holder, string Address, string Issuer, string Key);
+    private sealed record Visitor(Holder Holder, string Address, CaReference Issuer, string Key);
 
     private sealed class Visit
     {

@@ -108,10 +108,12 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     private (string[] Hosts, string Chain) FitToCompany(string[] wanted, CertificateIssuer issuer)
     {
         (ClusterAuthority authority, DateTimeOffset now) = (issuer.Authority, issuer.Now);
-        string crossSigned = authority.ChainOf(Role, now);
-        return authority.CompanyOf(Role, now) is { } company && authority.FindForbidden(Role, Hosts.Take(1), now) is []
-            ? ([.. wanted.Except(authority.FindForbidden(Role, wanted, now))], crossSigned + company.Intermediates)
-            : (wanted, crossSigned);
+        if (Role != EtcdRole.Server)
+            return (wanted, "");
+        CompanyChain? company = authority.FindForbidden(Role, Hosts.Take(1), now) is [] ? authority.CompanyOf(Role, now) : null;
+        return (
+            company is null ? wanted : [.. wanted.Except(authority.FindForbidden(Role, wanted, now))],
+            authority.Bridge.ChainOf(authority.SignerOf(Role, now), company, now));
     }
 
     private string[] HostsAfter(X509Certificate2? old)

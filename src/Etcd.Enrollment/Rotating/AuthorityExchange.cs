@@ -78,8 +78,8 @@ public sealed class AuthorityExchange(
             await AddKeysAsync(report);
         if (authority is { Step: RotationStep.Callers, ReplacesPeersOnly: false })
         {
-            visits.AskToReconnect(renewed, authority.Next!.Client.Subject);
-            report.Visits.AddRange(visits.Report(authority.Next.Client.Subject, gate.IsRemoved));
+            visits.AskToReconnect(renewed, authority.Next!.Client.Reference);
+            report.Visits.AddRange(visits.Report(authority.Next.Client.Reference, gate.IsRemoved));
         }
         return report;
     }

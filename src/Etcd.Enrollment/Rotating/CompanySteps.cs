@@ -1,5 +1,7 @@
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 
@@ -12,6 +14,8 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
     public const string GoOn = "run etcdctl pki rotate --ca-certificate SIGNED.pem,ROOT.pem; --ca-request FILE writes the request again, "
         + "and --self-signed goes on without it";
 
+    private CompanyChain? Present => own.Current.Client.Company;
+
     /// <returns>The generation that the request leads to; null if it has neither a wish for a signing request nor a certificate.</returns>
     public long? FindGoal()
     {
@@ -22,8 +26,7 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
         if (request.CaRequest)
             throw new PkiException("another rotation is under way", "complete it first: etcdctl pki rotate");
         CaSet newest = own.Trusted[^1];
-        return newest.Client.Company is { Pem: var taken } && request.CaCertificate.Contains(
-            CrossCertificates.Split(taken).Leaf, StringComparison.Ordinal)
+        return newest.Client.Company is not null && CertificateReader.FindAll(request.CaCertificate).Any(newest.Client.Is)
             ? newest.Generation
             : throw new PkiException("no signing request is open", "begin a rotation with one: etcdctl pki rotate --ca-request FILE");
     }
@@ -42,13 +45,23 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
                     "the CA is under a company's root, and a new one needs its signature",
                     "run etcdctl pki rotate --ca-request FILE; or --self-signed, which cuts off the clients that trust only that root");
         }
+        if (move is RotationMove.MoveServers or RotationMove.MoveServersWithBridge
+            && own is { ReplacesPeersOnly: false, Next.Client: { Company: not null } next })
+        {
+            if (!goesWithout && !request.SkipClients)
+                CheckStillSound(next);
+            if (move == RotationMove.MoveServersWithBridge)
+                return own.After(RotationMove.MoveServers, clock) with { Bridge = HandoverTo(next).ChooseBridge() };
+        }
         if (move != RotationMove.MoveCallers || !own.AwaitsCompany)
             return own.After(move, clock, request.Change);
         if (goesWithout)
             return own with { AwaitsCompany = false };
         if (request.CaCertificate.Length > 0)
         {
-            Ca signed = CompanyRequest.Complete(own.Next!.Client, request.CaCertificate, hosts, clock.GetUtcNow());
+            Ca signed = CompanyRequest.Complete(own.Next!.Client, request.CaCertificate, hosts, clock.GetUtcNow(), Present);
+            if (!request.SkipClients)
+                HandoverTo(signed).Check(CertificateReader.ReadAll(request.CaCertificate));
             return new ClusterAuthority(own.Current, own.Next with { Client = signed }, own.Step) { Bridge = own.Bridge };
         }
         response.CaRequest = request.CaRequest
@@ -65,12 +78,31 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
         {
             yield return $"the company's certificate for the old CA, serial {old.Certificates[0].SerialNumber}, is valid until "
                 + $"{old.End:yyyy-MM-dd}; have it revoked when the rotation is complete";
-            if (old.Root != next.Company?.Root)
+            if (next.Company?.Certificates.Any(link => CaReference.IsSameCa(link, old.Certificates[^1])) != true)
                 yield return $"from step 3 on, clients that trust only \"{old.Certificates[^1].Subject}\" reject the members";
         }
         if (next.Company?.FindForbidden(next, ["127.0.0.1", "localhost"]) is [_, ..] local)
             yield return $"the server certificates lose {string.Join(" and ", local)}, which the company's name constraints forbid";
-        if (next.Company is not null && own.Bridge.Count > 0)
+        if (own.Step != RotationStep.Servers || next.Company is null)
+            yield break;
+        X509Certificate2[] root = [next.Company.Certificates[^1]];
+        Rejection[] always = ChainTrial.Of(next, Bridge.None, clock.GetUtcNow()).Judge(root);
+        if (always.Length > 0)
+            yield return $"{Rejection.Describe(always, "only the company's root")}; restart those with their renewed ca.pem";
+        if (ChainTrial.Of(next, own.Bridge, clock.GetUtcNow()).Judge(root).Length > always.Length)
             yield return "some clients, such as those on OpenSSL, can use the company's root alone only after etcdctl pki retire";
+    }
+
+    private Handover HandoverTo(Ca next) => new(own.Bridge, own.Current.Client, next, clock.GetUtcNow());
+
+    /// <summary>The rotation may have waited long for its clients, or an earlier release may have taken the certificate.</summary>
+    private void CheckStillSound(Ca next)
+    {
+        if (CompanyRequest.Judge(next, [.. next.Company!.Certificates], clock.GetUtcNow()) is [_, ..] rejections)
+        {
+            throw new PkiException(
+                Rejection.Describe(rejections, "the company's root"),
+                "to go on and cut them off, run etcdctl pki rotate --skip-clients; then get another certificate with --ca-request FILE");
+        }
     }
 }

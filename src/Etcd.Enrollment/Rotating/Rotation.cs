@@ -22,7 +22,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
     /// <summary>As <see cref="RotateResponse.Step"/>.</summary>
     public const int Done = 4;
 
-    private const int CompanyVersion = 3;
+    private const int CompanyVersion = 4;
 
     // A member signs by its own clock, and the others accept that for as long as certificates are backdated.
     private static readonly TimeSpan s_mostSkew = CertificateIssuer.Backdate / 2;

@@ -53,7 +53,8 @@ internal static class ClusterCertificates
     }
 
     /// <summary>A root with the exact name and key id of an intermediate CA, so that what the key signs verifies under both.</summary>
-    public static string SelfSignAs(X509Certificate2 intermediate, PrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    public static string SelfSignAs(
+        X509Certificate2 intermediate, PrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter, X509Extension[] more)
     {
         var template = new CertificateTemplate
         {
@@ -65,7 +66,7 @@ internal static class ClusterCertificates
             NotBefore = notBefore,
             NotAfter = notAfter,
         };
-        template.ExtraExtensions.AddRange(intermediate.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
+        template.ExtraExtensions.AddRange([.. intermediate.Extensions.OfType<X509SubjectKeyIdentifierExtension>(), .. more]);
         return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 

@@ -5,6 +5,7 @@ using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Pki.Managed;
 
@@ -22,7 +23,7 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
     {
         using X509Certificate2? own = ReadCertificate();
         return own is not null && File.Exists(TrustFile) && CertificateReader.ReadAll(InputFile.ReadText(TrustFile))
-            .Any(ca => ca.Subject == own.Issuer && CaNames.KindOf(ca) != CaKind.Listed);
+            .Any(ca => IsIssuer(ca, own) && CaNames.KindOf(ca) != CaKind.Listed);
     }
 
     /// <summary>The type of a new key of another client: that of the CA which has issued this one's certificate.</summary>
@@ -40,7 +41,7 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
     public bool IsOfAnotherCluster(string clusterTrustFile)
     {
         using X509Certificate2? own = ReadCertificate();
-        string[] lineages = [.. CasIn(TrustFile).Where(ca => ca.Subject == own?.Issuer).Select(CaNames.LineageOf)];
+        string[] lineages = [.. CasIn(TrustFile).Where(ca => own is not null && IsIssuer(ca, own)).Select(CaNames.LineageOf)];
         return lineages.Length > 0 && CasIn(clusterTrustFile) is [_, ..] cas && !cas.Select(CaNames.LineageOf).Intersect(lineages).Any();
     }
 
@@ -76,6 +77,8 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
         return string.Concat(CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage)
             .Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)).Where(pem => !trusted.Contains(pem, StringComparison.Ordinal)));
     }
+
+    private static bool IsIssuer(X509Certificate2 ca, X509Certificate2 own) => CaReference.ToIssuerOf(own).Fits(CaReference.To(ca));
 
     private static X509Certificate2[] CasIn(string file) => File.Exists(file) ? CertificateReader.FindAll(InputFile.ReadText(file)) : [];
 }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
@@ -42,7 +41,7 @@ internal sealed record CompanyFlags(string RequestFile, string Certificates)
     public string WriteRequest(string pem, string command)
     {
         AtomicFile.Write(RequestFile, Encoding.ASCII.GetBytes(pem), AtomicFile.PublicMode);
-        return $"Wrote the signing request {RequestFile}. Have it signed as an intermediate CA, with its subject as it is.\n"
+        return $"Wrote the signing request {RequestFile}. Have it signed as an intermediate CA.\n"
             + $"Then {command} --{Certificate} SIGNED.pem,ROOT.pem";
     }
 
@@ -51,13 +50,18 @@ internal sealed record CompanyFlags(string RequestFile, string Certificates)
         byte[] content = InputFile.Read(path);
         try
         {
-            IReadOnlyList<X509Certificate2> found = CertificateReader.FindAll(TextFile.DecodePem(content));
-            return string.Concat((found.Count > 0 ? found : CertificateReader.ReadAny(content, password: null))
-                .Select(static one => PemBlock.Write("CERTIFICATE", one.RawData)));
+            return string.Concat(
+                CertificateReader.ReadAny(content, password: null).Select(static one => PemBlock.Write("CERTIFICATE", one.RawData)));
         }
-        catch (PkiException)
+        catch (PkiException failure)
         {
-            throw new PkiException($"{path} has no readable certificate", $"give --{Certificate} files in PEM, DER or PKCS#7");
+            throw new PkiException(
+                $"{path} has no readable certificate",
+                TextFile.DecodePem(content).Contains(" REQUEST-", StringComparison.Ordinal)
+                    ? "that is the signing request; name the certificate that the company's CA has made from it"
+                : failure.Code == (int)PkiErrorCategory.Certificate + (int)PkiReason.ParseFailed
+                    ? "a certificate in it is damaged; get the file again"
+                : $"give --{Certificate} whole files in PEM, DER or PKCS#7, without a password");
         }
     }
 }

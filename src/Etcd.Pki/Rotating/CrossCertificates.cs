@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Pem;
@@ -23,32 +24,29 @@ internal static class CrossCertificates
         ca.Extensions.OfType<X509BasicConstraintsExtension>().Any(static limit => limit.HasPathLengthConstraint);
 
     /// <summary>It is valid for as long as the old CA, and vouches for servers only.</summary>
-    public static string Sign(X509Certificate2 successor, X509Certificate2 old, PrivateKey oldKey)
+    public static string Sign(X509Certificate2 successor, X509Certificate2 old, PrivateKey oldKey) =>
+        PemBlock.Write("CERTIFICATE", TemplateFor(successor, old).Sign(old, oldKey));
+
+    /// <summary>The same for the root of the successor's company. It keeps the limits and the end of that root.</summary>
+    public static string SignRoot(X509Certificate2 root, X509Certificate2 old, PrivateKey oldKey)
     {
-        var template = new CertificateTemplate
-        {
-            PublicKey = successor.PublicKey,
-            Serial = SerialNumbers.Random(),
-            EncodedSubject = successor.SubjectName,
-            KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
-            ExtendedUsageOids = [ServerAuth],
-            IsCa = true,
-            NotBefore = new DateTimeOffset(old.NotBefore),
-            NotAfter = new DateTimeOffset(old.NotAfter),
-        };
-        template.ExtraExtensions.AddRange(successor.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
+        CertificateTemplate template = TemplateFor(root, old);
+        template.NotAfter = new[] { template.NotAfter, new DateTimeOffset(root.NotAfter) }.Min();
+        template.MaxPathLength = root.Extensions.OfType<X509BasicConstraintsExtension>()
+            .FirstOrDefault(static limit => limit.HasPathLengthConstraint)?.PathLengthConstraint;
+        template.ExtraExtensions.AddRange(root.Extensions.Where(static one => one.Oid?.Value == NameConstraints.Oid));
         return PemBlock.Write("CERTIFICATE", template.Sign(old, oldKey));
     }
 
     /// <summary>Those that lead from a CA back to its predecessors, up to the first that has expired.</summary>
     public static string ChainOf(X509Certificate2 ca, string all, DateTimeOffset now)
     {
-        string chain = "", wanted = ca.Subject;
+        (string chain, CaReference? wanted) = ("", null);
         foreach (PemBlock block in PemBlock.ReadAll(all))
         {
             using X509Certificate2 link = CertificateReader.ReadDer(block.Bytes);
-            if (link.Subject == wanted && now <= new DateTimeOffset(link.NotAfter))
-                (chain, wanted) = (chain + PemBlock.Write(block.Label, block.Bytes), link.Issuer);
+            if ((wanted?.Fits(CaReference.To(link)) ?? CaReference.IsSameCa(link, ca)) && now <= new DateTimeOffset(link.NotAfter))
+                (chain, wanted) = (chain + PemBlock.Write(block.Label, block.Bytes), CaReference.ToIssuerOf(link));
         }
         return chain;
     }
@@ -58,4 +56,24 @@ internal static class CrossCertificates
         PemBlock.ReadAll(text).Select(static block => PemBlock.Write(block.Label, block.Bytes)).ToArray() is [var leaf, .. var rest]
             ? (leaf, string.Concat(rest))
             : ("", "");
+
+    private static CertificateTemplate TemplateFor(X509Certificate2 ca, X509Certificate2 old)
+    {
+        var template = new CertificateTemplate
+        {
+            PublicKey = ca.PublicKey,
+            Serial = SerialNumbers.Random(),
+            EncodedSubject = ca.SubjectName,
+            KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
+            ExtendedUsageOids = [ServerAuth],
+            IsCa = true,
+            NotBefore = new DateTimeOffset(old.NotBefore),
+            NotAfter = new DateTimeOffset(old.NotAfter),
+        };
+        template.ExtraExtensions.AddRange(ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
+        // The template leaves it out between CAs of one name, and OpenSSL would then take the certificate for a self-signed one.
+        if (KeyIdentifiers.SubjectOf(old) is [_, ..] keyId)
+            template.ExtraExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(keyId));
+        return template;
+    }
 }

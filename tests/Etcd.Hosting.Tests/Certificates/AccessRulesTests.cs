@@ -38,7 +38,7 @@ public sealed class AccessRulesTests
     [InlineData("", 0, "", "other", "Listed Early Adopted")]
     public void ClientPort_TakesOnlyPresentHoldersWithTheirKeys(string name, ulong member, string generation, string key, string acceptedBy)
     {
-        var shown = new Credential(new Holder(name, member, generation), "", key);
+        var shown = new Credential(new Holder(name, member, generation), default, key);
         Assert.Equal(acceptedBy, string.Join(' ', Enum.GetValues<CaKind>().Where(ca => s_rules.AtClientPort(shown, ca) is null)));
     }
 
@@ -46,18 +46,18 @@ public sealed class AccessRulesTests
     public void ClientPort_AfterKeysWereReportedStolen_TakesNoUnlistedKeyOfAnEarlyCa()
     {
         AccessRules rules = s_rules with { List = IssuedList.From([.. s_list, "v1/stolen=1"]) };
-        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Client("app", "g"), "", "other"), CaKind.Early));
-        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Member("root", 0), "", "other"), CaKind.Adopted));
-        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), "", "root"), CaKind.Early));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Client("app", "g"), default, "other"), CaKind.Early));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Member("root", 0), default, "other"), CaKind.Adopted));
+        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), default, "root"), CaKind.Early));
     }
 
     [Fact]
     public void ClientPort_WithoutAQuorum_TakesRootsNewKeyAtItsOwnMemberAndNoOther()
     {
         AccessRules rules = s_rules with { IsCurrent = false, Own = new OwnKeys(1, "peer", "server", "new") };
-        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), "", "new"), CaKind.Listed));
-        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(1), "", "other"), CaKind.Listed));
-        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(4), "", "new"), CaKind.Listed));
+        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), default, "new"), CaKind.Listed));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(1), default, "other"), CaKind.Listed));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(4), default, "new"), CaKind.Listed));
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class AccessRulesTests
     [InlineData(0, "other", true, true)]
     public void PeerPort_TakesUnknownCallersOnlyWithoutALeader(ulong member, string key, bool withLeader, bool without)
     {
-        var shown = new Credential(Holder.Member("b", member), "", key);
+        var shown = new Credential(Holder.Member("b", member), default, key);
         Assert.Equal(withLeader, s_rules.AtPeerPort(shown, CaKind.Listed) is null);
         Assert.Equal(without, (s_rules with { IsCurrent = false }).AtPeerPort(shown, CaKind.Listed) is null);
     }
@@ -78,14 +78,14 @@ public sealed class AccessRulesTests
     [Fact]
     public void PeerPort_RejectsADroppedCa_AndACertificateWithoutAnIdOnceAllMembersAreListed()
     {
-        var shown = new Credential(Holder.Member("b", 0), "", "other");
+        var shown = new Credential(Holder.Member("b", 0), default, "other");
         Assert.NotNull((s_rules with { IsCurrent = false }).AtPeerPort(shown, CaKind.Unknown));
         Assert.NotNull((s_rules with { List = IssuedList.From([.. s_list, "v1/member:2=p+s"]) }).AtPeerPort(shown, CaKind.Listed));
     }
 
     [Fact]
     public void PeerPort_WithOneCaForAll_RejectsAClientAlsoWithoutALeader() => Assert.NotNull(
-        (s_rules with { IsCurrent = false }).AtPeerPort(new Credential(Holder.Client("app", "g"), "", "app"), CaKind.Adopted));
+        (s_rules with { IsCurrent = false }).AtPeerPort(new Credential(Holder.Client("app", "g"), default, "app"), CaKind.Adopted));
 
     [Fact]
     public void List_IsWrittenAsItIsRead_AndSkipsOtherVersions()

@@ -71,14 +71,14 @@ public sealed class ClientCertificateTests : IDisposable
     {
         int drained = 0;
         IDisposable connection = _a.Begin(Issue(_old), s_here, () => drained++);
-        _a.AskToReconnect(["other"], _new.Next!.Client.Subject);
+        _a.AskToReconnect(["other"], _new.Next!.Client.Reference);
         Assert.Equal(0, drained);
         _clock.Advance(TimeSpan.FromSeconds(1));
         _b.Begin(Issue(_new), s_here).Dispose();
         _clock.Advance(TimeSpan.FromSeconds(1));
 
-        _a.AskToReconnect(["app"], _new.Next.Client.Subject);
-        _a.AskToReconnect(["app"], _new.Next.Client.Subject);
+        _a.AskToReconnect(["app"], _new.Next.Client.Reference);
+        _a.AskToReconnect(["app"], _new.Next.Client.Reference);
         connection.Dispose();
 
         Assert.Equal(1, drained);
@@ -191,5 +191,5 @@ public sealed class ClientCertificateTests : IDisposable
 
     private IEnumerable<Protocol.Certificates.Obstacle> Obstacles(bool hasSecret, params string[] otherKeys) => OldCallers.Among(
         new Dictionary<string, string[]> { ["app"] = [IssuedList.NameOf(new PublicKey(_key)), .. otherKeys] },
-        [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Subject, static _ => false))], _ => hasSecret);
+        [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Reference, static _ => false))], _ => hasSecret);
 }

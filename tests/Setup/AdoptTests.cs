@@ -122,5 +122,27 @@ public sealed class AdoptTests
         await site.FailAsync("etcd adopt --ca-key ca.key --env-file m1.conf --yes", "has name constraints");
     }
 
+    [Fact]
+    public async Task Ca_OfVersion1_IsAdoptedAndReplaced()
+    {
+        // OpenSSL 3.2 writes version 3 unless it is told otherwise, and earlier ones do not know the flag.
+        const string Version1 = """
+            openssl req -x509 -new -config /dev/null $(openssl req -help 2>&1 | grep -o -e -x509v1) \
+              -key ca.key -subj /CN=etcd-ca -out pki/ca.crt
+            openssl x509 -in pki/ca.crt -text | grep 'Version: 1' && sed -i s/,m2=.*// m1.conf
+            """;
+        using var site = new Machines();
+        await site.RunAsync($"{OneCa}\n{Version1}");
+        await site.StartAsync("m1", Start("m1"));
+
+        await site.RunAsync("etcd adopt --ca-key ca.key --env-file m1.conf --yes");
+        await site.RestartAsync("m1", Start("m1"));
+        await site.RunAsync(As("pki/managed-m1", "pki rotate"), "is complete");
+
+        await site.RunAsync(
+            "curl -sSf --cacert pki/ca.crt --cert pki/managed-m1/client/client.pem --key pki/managed-m1/client/client-key.pem "
+                + "https://$NET.1:2379/version");
+    }
+
     private static string Start(string name, string program = "etcd") => $"sh -ac '. ./{name}.conf; exec {program}'";
 }

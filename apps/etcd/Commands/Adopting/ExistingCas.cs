@@ -7,6 +7,7 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 using Etcd.Server.Boot;
 
 namespace Etcd.App.Commands.Adopting;
@@ -25,7 +26,7 @@ internal static class ExistingCas
         X509Certificate2[] issuers = [.. sides.Select(IssuerOf)];
         foreach (TransportSecurity side in sides)
         {
-            if (Read(side.TrustedCaFile).FirstOrDefault(ca => !issuers.Contains(ca)) is { } further)
+            if (Read(side.TrustedCaFile).FirstOrDefault(ca => !issuers.Any(issuer => CaReference.IsSameCa(issuer, ca))) is { } further)
             {
                 throw new BootException(
                     $"{side.TrustedCaFile} also trusts \"{further.Subject}\", and a managed member trusts only the CAs that issue for it",
@@ -41,7 +42,7 @@ internal static class ExistingCas
             throw new BootException($"--ca-key {missing} does not exist", "name the CA's key file, or the folder that has it");
         string[] places = [.. given.Concat(sides.Select(static side => Path.GetDirectoryName(side.TrustedCaFile)!)).Distinct()];
         // After a rotation by `pki up`, clients may know only an earlier CA.
-        IEnumerable<X509Certificate2> links = Read(options.ClientTls.CertFile).Skip(1).Where(static link => link.Subject != link.Issuer);
+        IEnumerable<X509Certificate2> links = Read(options.ClientTls.CertFile).Skip(1).Where(static link => !CompanyChain.IsRoot(link));
         return new ClusterAuthority(new CaSet(WithKey(issuers[0], places), WithKey(issuers[1], places)))
         {
             Bridge = new Bridge(string.Concat(links.Select(ToPem)), Kept: null),
@@ -66,7 +67,8 @@ internal static class ExistingCas
     {
         using X509Certificate2 own = Read(side.CertFile)[0];
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        return Read(side.TrustedCaFile).FirstOrDefault(ca => CertificateSignature.IsSignedBy(own, ca) && ca.IsValidAt(now))
+        return Read(side.TrustedCaFile).OrderByDescending(static ca => ca.End())
+            .FirstOrDefault(ca => CertificateSignature.IsSignedBy(own, ca) && ca.IsValidAt(now))
             ?? throw new BootException(
                 $"{side.CertFile} is from \"{own.Issuer}\", which is not a valid CA in {side.TrustedCaFile}",
                 $"if that is an intermediate CA that has issued for everybody, make it the file's only one. Otherwise {Unmanaged}");
@@ -83,7 +85,7 @@ internal static class ExistingCas
             {
                 using PrivateKey key = ReadKey(file);
                 if (key.Matches(ca.PublicKey))
-                    return new Ca(ToPem(ca), key.ToPem()).Checked();
+                    return Checked(new Ca(ToPem(ca), key.ToPem()));
             }
             catch (PkiException failure)
             {
@@ -93,5 +95,17 @@ internal static class ExistingCas
         throw new BootException(
             $"the key of the CA \"{ca.Subject}\" is not in {string.Join(", ", places)}{string.Concat(unreadable)}",
             $"bring it to this machine, without a password, and add --ca-key FILE. If it must stay elsewhere, {Unmanaged}");
+    }
+
+    private static Ca Checked(Ca ca)
+    {
+        try
+        {
+            return ca.Checked();
+        }
+        catch (PkiException failure)
+        {
+            throw new BootException(failure.Message, $"issue the CA's certificate again with CA:true. Otherwise {Unmanaged}");
+        }
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Rotating;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
@@ -59,10 +60,11 @@ internal static class WayBack
         {
             using X509Certificate2 old = ExistingCas.Read(Named("cert-file"))[0], present = ExistingCas.Read(managed.CertFile)[0];
             using var key = ExistingCas.ReadKey(Named("key-file"));
-            bool lacksCa = ExistingCas.Read(managed.TrustedCaFile).Except(ExistingCas.Read(Named("trusted-ca-file")))
-                .Any(static ca => CaNames.KindOf(ca) != CaKind.Adopted);
+            X509Certificate2[] trusted = ExistingCas.Read(Named("trusted-ca-file"));
+            bool lacksCa = ExistingCas.Read(managed.TrustedCaFile)
+                .Any(ca => CaNames.KindOf(ca) != CaKind.Adopted && !trusted.Any(known => CaReference.IsSameCa(known, ca)));
             problem = !old.IsValidAt(TimeProvider.System.GetUtcNow()) ? "its certificate has expired"
-                : old.Issuer != present.Issuer || lacksCa ? "the CAs have been rotated"
+                : !CaReference.ToIssuerOf(old).Fits(CaReference.ToIssuerOf(present)) || lacksCa ? "the CAs have been rotated"
                 : !key.Matches(old.PublicKey) || !key.Matches(present.PublicKey) ? "its key is not the one that the other members know"
                 : null;
             if (problem is null)

@@ -94,7 +94,9 @@ public sealed class PostQuantumTests : IDisposable
         await _site.RunAsync("$OPENSSL pkey -in app/client-key.pem -noout -text | head -1", "ML-DSA-87");
         await _site.RunAsync($"{As("app", "put /key value")} && {As("app", "client renew")} && {As("a", "pki list")}", "client app: ");
         await _site.RunAsync("etcdctl pki check app --endpoint https://$NET.2:2379", "accepts app/client.pem", "ml-dsa-87");
-        await _site.RunAsync($"{As("a", "doctor")}; {As("a", "check security")}; true", "peer");
+        string report = await _site.RunAsync($"{As("a", "doctor")}; {As("a", "doctor --security")}; true", "two voters", "post-quantum");
+        TestContext.Current.TestOutputHelper!.WriteLine(report);
+        Assert.DoesNotMatch("(?m)^(error|fail|unknown).*(certificate|TLS)", report);
 
         await _site.UntilAsync(As("a", "archive status"), "status   healthy");
         await Task.WhenAll(_site.StopAsync("a"), _site.StopAsync("b"));
@@ -123,7 +125,8 @@ public sealed class PostQuantumTests : IDisposable
         await _site.FailAsync("ls s/ca/next*");
         await _site.RestartAsync("b", "etcd --config-file s/b/etcd.yaml");
 
-        (string Flags, string Shown)[] rotations = [(ToMlDsa, "mldsa65"), ("--peers", "mldsa65"), ("--peers --key-type ecdsa-256", "ecdsa")];
+        (string Flags, string Shown)[] rotations =
+            [(ToMlDsa, "mldsa65"), ("--peers", "mldsa65"), ("--peers --key-type ecdsa-256", "ecdsa")];
         foreach ((string flags, string shown) in rotations)
         {
             await _site.RunAsync($"{Rotate} --stage 1 {flags} && {Rotate} --stage 2 && {Rotate} --stage 3 && {Up}");
@@ -182,7 +185,8 @@ public sealed class PostQuantumTests : IDisposable
 
     /// <summary>OpenSSL verifies the port's certificate, and names the algorithm with which the port has signed the handshake.</summary>
     private Task<string> RequireShownAsync(string pair, string ca, string address, string algorithm) => _site.RunAsync(
-        $"$OPENSSL s_client -brief -verify_return_error -connect {address} -CAfile {ca} -cert {pair}.pem -key {pair}-key.pem </dev/null; true",
+        $"$OPENSSL s_client -brief -verify_return_error -connect {address} -CAfile {ca} -cert {pair}.pem -key {pair}-key.pem "
+            + "</dev/null; true",
         "Verification: OK", $"Signature type: {algorithm}");
 
     private async Task RequireOldOpenSslAsync() => Assert.SkipWhen(

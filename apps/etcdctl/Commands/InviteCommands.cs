@@ -292,6 +292,9 @@ internal static class InviteCommands
         flags = $"{flags} {response.JoinFlags}".TrimEnd();
         if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
             invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export any login of a bucket or Vault.");
+        // An earlier release cannot verify such a member, and takes it for one of another cluster.
+        if (response.NeedsMlDsa)
+            invocation.Terminal.Out.WriteLine("The cluster uses ML-DSA, so that machine needs OpenSSL 3.5 and the members' release.");
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");
         invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");

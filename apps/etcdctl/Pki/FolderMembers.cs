@@ -24,14 +24,15 @@ internal static partial class FolderMembers
             .Where(static member => member.Url.Length > 0)];
 
     public static SslClientAuthenticationOptions? TlsOf(ClusterLayout layout) => new TlsFiles(
-        layout.Client.Certificate, layout.Client.Key, layout.ClientTrustFile, "", IsInsecureTransport: false, SkipsVerification: false).Load();
+        layout.Client.Certificate, layout.Client.Key, layout.ClientTrustFile, "", IsInsecureTransport: false, SkipsVerification: false)
+        .Load();
 
     /// <returns>One warning for each member that cannot be asked: the folder may be far from them.</returns>
     /// <exception cref="ExitException">A member cannot use ML-DSA.</exception>
     public static async Task<IReadOnlyList<string>> CheckMlDsaAsync(Invocation invocation, ClusterLayout layout)
     {
         (string Name, string Endpoint)[] members = PkiCommands.Guard(() => Find(invocation.Globals, layout));
-        string?[] warnings = await Task.WhenAll(members.Select(member => CheckMlDsaAsync(invocation, layout, member.Name, member.Endpoint)));
+        string?[] warnings = await Task.WhenAll(members.Select(one => CheckMlDsaAsync(invocation, layout, one.Name, one.Endpoint)));
         return [.. warnings.OfType<string>()];
     }
 
@@ -56,8 +57,8 @@ internal static partial class FolderMembers
         }
         catch (EtcdClientException failure)
         {
-            return $"not checked: whether member {name} can use ML-DSA ({failure.Message}). It needs this release, OpenSSL 3.5 and TLS 1.3, "
-                + "or stage 2 cuts it off. --endpoints names other addresses";
+            return $"not checked: whether member {name} can use ML-DSA ({failure.Message}). "
+                + "It needs this release, OpenSSL 3.5 and TLS 1.3, or stage 2 cuts it off. --endpoints names other addresses";
         }
         return problem.Length == 0 ? null : throw new ExitException(
             ExitCode.Error, $"member {name} cannot use ML-DSA: {problem}\nhint: then restart it, and repeat this command");

@@ -92,7 +92,8 @@ internal sealed class CaChoice(TimeProvider clock)
         catch (PkiException unusable) when (unusable.IsUnsupportedKey())
         {
             throw new BootException(
-                $"this machine cannot use the CAs in the archive: {unusable.Cure}", $"restore it on another; or add {NewOnes}", cause: unusable);
+                $"this machine cannot use the CAs in the archive: {unusable.Cure}", $"restore it on another; or add {NewOnes}",
+                cause: unusable);
         }
     }
 

@@ -47,6 +47,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         return new InviteResponse
         {
             Token = token,
+            NeedsMlDsa = made.NeedsMlDsa,
             JoinFlags = NewcomersSeal ? $"--seal-keys {JoinFlags}".TrimEnd() : JoinFlags,
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),

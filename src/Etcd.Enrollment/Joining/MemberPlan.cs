@@ -65,7 +65,7 @@ public sealed class MemberPlan
     internal static void CheckMlDsa(string name, string problem)
     {
         if (problem.Length > 0)
-            throw new JoinException($"the cluster uses ML-DSA, and {name} cannot: {problem}", "then repeat this command, with the same token");
+            throw new JoinException($"the cluster uses ML-DSA, and {name} cannot: {problem}", "then repeat this with the same token");
     }
 
     /// <exception cref="JoinException">A part is missing or malformed.</exception>

@@ -95,7 +95,7 @@ internal sealed class FileCatalog
             IReadOnlyList<X509Certificate2> chain = KeyPair.ReadChain(file, file, out UnusableFileException? damage);
             Leaves.Add(new LeafFile(path, chain[0], [.. chain.Skip(1)], _givenRole ?? GuessRole(path)));
             if (damage is not null)
-                _findings.Add(new Finding(FindingLevel.Warning, path, "has a damaged certificate after its first, which is not sent", CopyAgain));
+                _findings.Add(new Finding(FindingLevel.Warning, path, "has a damaged certificate after its first", CopyAgain));
         }
         catch (UnusableFileException unusable)
         {

@@ -196,7 +196,8 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         KeySpec.Of(certificate.PublicKey) is var type && type.IsMlDsa() ? $", with {KeyTypes.NameOf(type)}" : "";
 
     private static bool LacksAlgorithmOf(X509Certificate2 certificate) => !MlDsa.IsSupported
-        && new[] { certificate.PublicKey.Oid, certificate.SignatureAlgorithm }.Any(static oid => OpenSslAlgorithm.Find(oid.Value)?.IsMlDsa == true);
+        && new[] { certificate.PublicKey.Oid, certificate.SignatureAlgorithm }
+            .Any(static oid => OpenSslAlgorithm.Find(oid.Value)?.IsMlDsa == true);
 
     private static string Usages(X509Certificate2 certificate)
     {

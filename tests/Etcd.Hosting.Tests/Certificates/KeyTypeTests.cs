@@ -117,7 +117,8 @@ public sealed class KeyTypeTests : IDisposable
     [Fact]
     public void MemberOfAnEarlierRelease_IsNamedBeforeTheRotationBegins()
     {
-        PkiException rejection = Assert.Throws<PkiException>(() => new RequestedChange(s_peers, _first).CheckMember("b", new() { Version = 3 }));
+        PkiException rejection =
+            Assert.Throws<PkiException>(() => new RequestedChange(s_peers, _first).CheckMember("b", new() { Version = 3 }));
         Assert.StartsWith("member b runs an earlier release", rejection.Message, StringComparison.Ordinal);
     }
 
@@ -126,7 +127,8 @@ public sealed class KeyTypeTests : IDisposable
     {
         var choice = new CaChoice(_clock) { CopyFolder = _folder.Combine("ca") };
         var setup = new ArchivedSetup { CaPin = ByteString.CopyFrom(_first.Current.Client.Pin), PeerCaGeneration = 2 };
-        Assert.Contains("from before a rotation", Assert.Throws<BootException>(() => choice.Choose(setup)).Message, StringComparison.Ordinal);
+        BootException rejection = Assert.Throws<BootException>(() => choice.Choose(setup));
+        Assert.Contains("from before a rotation", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed partial class AdvisedFlagTests
         ["the fix takes back a setting with which the member has not started"] =
             "audit-policy-file limits-file memory-mlock tls-min-version managed-dir",
         ["the fix is for a member that has no data yet"] = "name data-dir initial-advertise-peer-urls",
-        ["the message means a tool's flag of the same name"] = "config-file force",
+        ["the message means a tool's flag of the same name"] = "config-file force proxy",
         ["the fix is for Go's etcd, before the move"] = "trusted-ca-file",
     };
 

@@ -95,7 +95,6 @@ public sealed class PostQuantumTests : IDisposable
         await _site.RunAsync($"{As("app", "put /key value")} && {As("app", "client renew")} && {As("a", "pki list")}", "client app: ");
         await _site.RunAsync("etcdctl pki check app --endpoint https://$NET.2:2379", "accepts app/client.pem", "ml-dsa-87");
         string report = await _site.RunAsync($"{As("a", "doctor")}; {As("a", "doctor --security")}; true", "two voters", "post-quantum");
-        TestContext.Current.TestOutputHelper!.WriteLine(report);
         Assert.DoesNotMatch("(?m)^(error|fail|unknown).*(certificate|TLS)", report);
 
         await _site.UntilAsync(As("a", "archive status"), "status   healthy");

@@ -20,6 +20,8 @@ internal class ParsedOnce
 
     public static IReadOnlyList<X509Certificate2> ReadAll(string pem) => Once(nameof(ReadAll), pem, () => CertificateReader.ReadAll(pem));
 
+    public static X509Certificate2[] FindAll(string pem) => pem.Length == 0 ? [] : [.. ReadAll(pem)];
+
     public static PrivateKey Read(string pem) => Once(nameof(Read), pem, () => new PrivateKey(new SharedKey(PrivateKeyReader.Read(pem))));
 
     public static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 issuer) =>

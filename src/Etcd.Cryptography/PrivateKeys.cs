@@ -1,5 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography;
 
@@ -49,6 +50,14 @@ public static class PrivateKeys
             throw new CryptographicException(Readable, error);
         }
     }
+
+    /// <summary>Whether a private key belongs to a public one. Parameters do not count, because issuers write those of RSA in two ways.</summary>
+    public static bool Matches(AsymmetricAlgorithm key, PublicKey wanted) =>
+        PublicKeyOf(key) is var own && own.Oid.Value == wanted.Oid.Value
+        && own.EncodedKeyValue.RawData.AsSpan().SequenceEqual(wanted.EncodedKeyValue.RawData);
+
+    internal static PublicKey PublicKeyOf(AsymmetricAlgorithm key) =>
+        PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportSubjectPublicKeyInfo(), out _);
 
     private static bool IsOid(AsnReader reader) => reader.PeekTag().HasSameClassAndValue(Asn1Tag.ObjectIdentifier);
 

@@ -77,11 +77,10 @@ public sealed class KeyPair
     {
         List<X509Certificate2> chain = [.. ReadChain(certificateFile, keyFile, out UnusableFileException? damage)];
         using AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection);
-        PublicKey own = PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportSubjectPublicKeyInfo(), out _), wanted = chain[0].PublicKey;
-        if (own.Oid.Value != wanted.Oid.Value || !own.EncodedKeyValue.RawData.AsSpan().SequenceEqual(wanted.EncodedKeyValue.RawData))
+        if (!PrivateKeys.Matches(key, chain[0].PublicKey))
         {
             throw keyFile.Reject(
-                own.Oid.Value == wanted.Oid.Value
+                PrivateKeys.PublicKeyOf(key).Oid.Value == chain[0].PublicKey.Oid.Value
                     ? "tls: private key does not match public key"
                     : "tls: private key type does not match public key type",
                 $"is not the key of {certificateFile.Path} (subject {DistinguishedNames.Format(chain[0].SubjectName.RawData)}): name the key "

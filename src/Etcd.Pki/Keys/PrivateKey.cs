@@ -83,7 +83,7 @@ public sealed class PrivateKey : IDisposable
     /// <summary>The SubjectPublicKeyInfo, DER.</summary>
     public byte[] ExportPublicKey() => Key.ExportSubjectPublicKeyInfo();
 
-    public bool Matches(PublicKey publicKey) => ExportPublicKey().AsSpan().SequenceEqual(publicKey.ExportSubjectPublicKeyInfo());
+    public bool Matches(PublicKey publicKey) => PrivateKeys.Matches(Key, publicKey);
 
     /// <summary>PEM with a final newline: PKCS#1 for RSA, SEC 1 for EC, PKCS#8 for the others.</summary>
     /// <exception cref="PkiException">2500: the key is in a token that does not give it away.</exception>

@@ -10,8 +10,7 @@ namespace Etcd.RaftChecks.Schedules;
 /// <param name="start">Starts a member unless it runs.</param>
 internal sealed class Recovery(Cluster cluster, SimRandom random, bool checksQuorum, Action<Member> start)
 {
-    /// <summary>Without pre-votes, a member with a shorter log and a shorter timeout can spoil 23 of 24 elections.</summary>
-    private const int MaxTicks = 4000;
+    private const int MaxTicks = 1000;
 
     private readonly HashSet<ulong> _readers = [];
     private MemberView _newest = cluster.Views[0];

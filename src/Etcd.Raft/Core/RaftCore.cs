@@ -254,7 +254,13 @@ internal sealed class RaftCore
         if (message.Type == MessageType.PreVote || message is { Type: MessageType.PreVoteResp, Reject: false })
             return true;
         Lines.Write(RaftLogLevel.Info, $"{Id:x} [term: {Term}] received a {RaftNames.Of(message.Type)} message with higher term from {message.From:x} [term: {message.Term}]");
+        bool keepsTimer = Role != RaftRole.Leader && !MessageRules.IsFromLeader(message.Type);
+        (int elapsed, int timeout) = (ElectionElapsed, RandomizedElectionTimeout);
         BecomeFollower(message.Term, MessageRules.IsFromLeader(message.Type) ? message.From : RaftIds.None);
+        // Only a leader, or a vote that is granted, restarts the timer (paper, figure 2). In Go's raft any higher term does, so a
+        // candidate that cannot win keeps the others from campaigning.
+        if (keepsTimer)
+            (ElectionElapsed, RandomizedElectionTimeout) = (elapsed, timeout);
         return true;
     }
 

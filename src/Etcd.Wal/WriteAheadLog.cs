@@ -348,6 +348,13 @@ public sealed class WriteAheadLog : IDisposable
         string[] ignored,
         WalOptions options)
     {
+        // Without syncs, a power cut can leave a hole anywhere.
+        if (!options.NoFsync && SyncProof.Find(segments.Tail, reader.EndOffset, replay.HardState) is { } later)
+        {
+            throw new CorruptException(
+                segments.Tail.Path, reader.EndOffset,
+                $"wal: records are missing here, and this is not a torn tail: the record at offset {later} was written after they were synced");
+        }
         WalRepair? repair = null;
         DiscardedTail? discarded = null;
         if (reader.Torn is not null)

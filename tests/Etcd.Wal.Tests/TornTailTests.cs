@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+using Etcd.Protocol.Raft;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Wal.Tests;
@@ -47,6 +49,58 @@ public sealed class TornTailTests
         recovery.Log.Dispose();
         Assert.Equal(frames[^3], recovery.Repair!.Tail.Offset);
         Assert.Equal([1ul], recovery.Entries.Select(static e => e.Index));
+    }
+
+    /// <summary>Each sector of the first five batches of eight in turn: one with a length word, a head, or only data.</summary>
+    [Fact]
+    public void Open_SectorMissingBeforeLaterSyncs_IsRefusedAndLeftAsItIs()
+    {
+        CrashDisk written = SmallLog.EmptyDisk();
+        WalOptions options = SmallLog.Options with { SegmentBytes = 1 << 20 };
+        using (WriteAheadLog log = SmallLog.Create(written, options))
+        {
+            for (ulong index = 1; index <= 8; index++)
+                log.Save(new HardState(Term: 1, Vote: 1, Commit: index - 1), [SmallLog.Entry(index, 1, 900)]);
+        }
+        (byte[] good, long[] frames) = (written.ReadAllBytes(SmallLog.FirstSegment), SmallLog.FrameOffsets(written));
+
+        for (int hole = 512; hole + 512 < frames[^7]; hole += 512)
+        {
+            byte[] bytes = [.. good];
+            bytes.AsSpan(hole, 512).Clear();
+            CrashDisk disk = SmallLog.DiskWith(bytes);
+
+            Assert.Throws<CorruptException>(() => SmallLog.Open(disk, options));
+            Assert.Equal(bytes, disk.ReadAllBytes(SmallLog.FirstSegment));
+            SmallLog.Open(disk, options with { NoFsync = true }).Log.Dispose();
+        }
+    }
+
+    [Fact]
+    public void Open_TornEntryThatHoldsALog_IsRepaired()
+    {
+        CrashDisk inner = SmallLog.EmptyDisk();
+        using (WriteAheadLog log = SmallLog.Create(inner))
+        {
+            for (ulong index = 1; index <= 20; index++)
+                log.Save(new HardState(Term: 1, Vote: 1, Commit: index - 1), [SmallLog.Entry(index)]);
+        }
+        byte[] value = inner.ReadAllBytes(SmallLog.FirstSegment)[..(int)SmallLog.FrameOffsets(inner)[^1]];
+
+        // One of the eight shifts puts the inner records where frames begin.
+        for (int shift = 0; shift < 8; shift++)
+        {
+            CrashDisk disk = SmallLog.EmptyDisk();
+            using (WriteAheadLog log = SmallLog.Create(disk))
+                log.Save(default, [new Entry(1, 1, EntryType.Normal, (byte[])[.. Enumerable.Repeat((byte)1, 1024 + shift), .. value])]);
+            byte[] bytes = disk.ReadAllBytes(SmallLog.FirstSegment);
+            bytes.AsSpan(512, 512).Clear();
+
+            WalRecovery recovery = SmallLog.Open(SmallLog.DiskWith(bytes));
+
+            recovery.Log.Dispose();
+            Assert.NotNull(recovery.Repair);
+        }
     }
 
     [Fact]

@@ -11,7 +11,7 @@ internal static class DamageExam
     private const int SectorBytes = 512;
 
     // A chain is searched at every 8 bytes. Bytes chosen by an attacker could make each try expensive, so all tries share a budget.
-    private const int ScanBudgetFactor = 8;
+    public const int ScanBudgetFactor = 8;
 
     /// <summary>Whether a part of a record may never have reached the disk: one of the pieces that the body is cut into by sector
     /// boundaries is all zero.</summary>
@@ -95,7 +95,8 @@ internal static class DamageExam
         return -1;
     }
 
-    private static bool TryFrame(ReadOnlySpan<byte> bytes, int at, out RecordHead head, out int end)
+    /// <summary>Whether a length word and the head of its record agree. The checksum is not verified.</summary>
+    public static bool TryFrame(ReadOnlySpan<byte> bytes, int at, out RecordHead head, out int end)
     {
         head = default;
         end = 0;

@@ -70,7 +70,7 @@ internal static class TailRepair
     }
 
     /// <returns>End of the last byte after <paramref name="start"/> that is not zero, or <paramref name="start"/>.</returns>
-    private static long EndOfData(IFile file, long start, long length)
+    public static long EndOfData(IFile file, long start, long length)
     {
         byte[] block = new byte[BlockBytes];
         long used = start;

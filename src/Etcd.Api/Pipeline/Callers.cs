@@ -77,7 +77,7 @@ public sealed class Callers(IMember member)
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
         ValueTask<Identity> identity = ResolveAsync(call);
-        return identity.IsCompletedSuccessfully && call.Caller is not { Proof: Credentials.Token } && !NeedsRevision(call, kind)
+        return identity.IsCompletedSuccessfully && !MayGetOld(call) && !NeedsRevision(call, kind)
             ? ProposeAsync(call, kind, request, identity.Result)
             : ProposeAtRevisionAsync(call, kind, request, identity);
     }
@@ -100,12 +100,18 @@ public sealed class Callers(IMember member)
             : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);
     }
 
+    /// <summary>Whether the caller may be another when its entry is applied: a token has a revision, and credentials are not looked at
+    /// while authentication is off.</summary>
+    private static bool MayGetOld(Call call) => call.Caller is { } caller
+        ? caller.Proof == Credentials.Token
+        : call.Connection is { CertificateNamesUser: true, ClientCertificate: not null } || TokenOf(call) is not null;
+
     /// <summary>Older releases overlook some of the rights that a transaction needs, but all reject an old revision.</summary>
     private bool NeedsRevision(Call call, RequestKind kind) =>
         kind == RequestKind.Txn && call.Caller is { AuthRevision: EveryRevision } && member.MayHaveGoBefore(ClusterVersion.V37);
 
     /// <summary>A change of users or roles that overtakes a request voids its entry, and a managed cluster makes such changes by itself.
-    /// If the credentials still hold afterwards, the request is proposed again.</summary>
+    /// So does switching authentication on. If the credentials hold afterwards, the request is proposed again.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ApplyResult> ProposeAtRevisionAsync(
         ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> resolving)
@@ -116,10 +122,12 @@ public sealed class Callers(IMember member)
         for (int attempt = 1; ; attempt++)
         {
             ApplyResult result = await ProposeAsync(call, kind, request, identity);
-            if (result.Error != EtcdError.AuthOldRevision || attempt == MaxAttempts)
+            bool isOvertaken = result.Error == EtcdError.AuthOldRevision || (result.Error == EtcdError.UserEmpty && identity == Identity.None);
+            if (!isOvertaken || attempt == MaxAttempts)
                 return result;
-            Identity renewed = AtRevision(await ResolveAsync(call));
-            if (renewed.AuthRevision == identity.AuthRevision)
+            AuthView view = member.Auth.Current;
+            Identity renewed = AtRevision(await ResolveAsync(call, view));
+            if (view.Enabled && renewed.AuthRevision == identity.AuthRevision)
                 return result;
             identity = renewed;
         }

@@ -29,17 +29,16 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
 
     /// <summary>Root. In a managed cluster also a user who was granted the key by which Kubernetes' API servers agree on compactions.
     /// No member checks a compaction when it applies it, so members without this rule do not diverge.</summary>
-    public Right Compactor => !options.IsManaged ? Root : call => member.Auth.Current.Enabled
+    public Right Compactor => !options.IsManaged ? RootForChange : AfterBarrier(call => member.Auth.Current.Enabled
         ? CheckAsync(call, static (view, who, _) => HasCompactionKey(view, who) ? null : view.CheckAdmin(who))
-        : default;
+        : default);
 
-    /// <summary>For what nothing checks when it is applied: a member that lags may not know that authentication is on.</summary>
-    public Right RootAfterCatchingUp => async call =>
-    {
-        if (!member.Auth.Current.Enabled && member.HasLeader)
-            await member.ReadBarrierAsync(call.CancellationToken);
-        return await Root(call);
-    };
+    /// <summary>Root, for a change that goes through the log. A member that lags may not know that authentication is on, or that a role or
+    /// a token has ended, and applying the entry does not check all of that.</summary>
+    public Right RootForChange => AfterBarrier(Root);
+
+    /// <summary>As <see cref="RootForChange"/>, for a call that has a better error than a timeout when there is no leader.</summary>
+    public Right RootAfterCatchingUp => call => member.HasLeader ? RootForChange(call) : Root(call);
 
     /// <summary>For routes that hand out certificates or tokens. A connection outlives the certificate of its handshake, as in Go's etcd,
     /// and its holder must not use it to get a new one.</summary>
@@ -68,6 +67,12 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         RequestOpKind.Range => RangeRequestFields.Parse(call.Message.Span).Serializable,
         RequestOpKind.Txn => RequestValidation.IsSerializable(call.Message.Span),
         _ => false,
+    };
+
+    private Right AfterBarrier(Right right) => async call =>
+    {
+        await member.ReadBarrierAsync(call.CancellationToken);
+        return await right(call);
     };
 
     private static EtcdError? CheckUser(AuthView view, Identity who) => view.Enabled && who.UserName.Length == 0 ? EtcdError.UserEmpty : null;

@@ -30,7 +30,14 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     /// <returns>The answer, its header with nothing but the revision.</returns>
     public async ValueTask<TxnResponse> TxnAsync(ServerCall call, TxnRequest request)
     {
-        ApplyResult result = Checked(await requests.TxnAsync(call, request.ToByteArray()));
+        ApplyResult result = await requests.TxnAsync(call, request.ToByteArray());
+        // As in the pipeline, a member that lags may not know the right yet.
+        if (result.Error == EtcdError.PermissionDenied)
+        {
+            await member.ReadBarrierAsync(call.CancellationToken);
+            result = await requests.TxnAsync(call, request.ToByteArray());
+        }
+        result = Checked(result);
         TxnResponse response = TxnResponse.Parser.ParseFrom(result.TakeBody().Span);
         response.Header = new ResponseHeader { Revision = result.Revision };
         return response;

@@ -35,7 +35,10 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("AuthDisable", Verbs.AuthDisable, RequestKind.AuthDisable),
         new(Service, "AuthStatus", StatusAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Status },
         new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Login },
-        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true, Verb = Verbs.UserAdd },
+        new(Service, "UserAdd", UserAddAsync)
+        {
+            Right = rights.RootForChange, Cost = Costs.Small, NeedsLeader = true, Verb = Verbs.UserAdd,
+        },
         // Users may see themselves and their roles, which the state machine checks.
         Listing("UserGet", Verbs.UserGet, RequestKind.AuthUserGet, rights.User, static (call, view) =>
             view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
@@ -46,7 +49,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("UserDelete", Verbs.UserDelete, RequestKind.AuthUserDelete),
         new(Service, "UserChangePassword", ChangePasswordAsync)
         {
-            Right = rights.Root,
+            Right = rights.RootForChange,
             Cost = Costs.Small,
             NeedsLeader = true,
             Verb = Verbs.UserChangePassword,
@@ -66,7 +69,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
 
     private Rpc Replicated(string name, Verb verb, RequestKind kind) => new(Service, name, call => CheckAndProposeAsync(call, kind))
     {
-        Right = rights.Root,
+        Right = rights.RootForChange,
         Cost = Costs.Small,
         Verb = verb,
         NeedsLeader = true,

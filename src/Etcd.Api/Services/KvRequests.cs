@@ -135,12 +135,14 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
     {
         await barrier;
         long openedAt = times.Now;
-        Identity identity = await (caller ?? callers.ResolveAsync(call));
+        await (caller ?? callers.ResolveAsync(call));
         if (isLong)
             await ScanThreads.Enter(call.CancellationToken);
         else if (!isOfOneKey)
             WorkBatch.FinishEarly(); // Others that waited for the same barrier need not wait for this one, too.
+        // Users may have changed, or authentication been switched on, while the call waited for its thread.
         AuthView view = member.Auth.Current;
+        Identity identity = await callers.ResolveAsync(call, view);
         return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied
             ? new RangeOutcome(denied, null)
             : Open(request, view, identity) with { OpenedAt = openedAt };
@@ -199,7 +201,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         if (isLong)
             await ScanThreads.Enter(call.CancellationToken);
         AuthView view = member.Auth.Current;
-        Identity identity = await callers.ResolveAsync(call);
+        Identity identity = await callers.ResolveAsync(call, view);
         if (view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } denied)
             return ApplyResult.Refused(denied);
         ApplyResult result = member.Kv.ReadOnlyTxn(request.Span);

@@ -110,13 +110,15 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     private async ValueTask<GrpcStatus> TimeToLiveAsync(ServerCall call)
     {
         LeaseTimeToLiveRequest request = call.Parse(LeaseTimeToLiveRequest.Parser);
-        Identity identity = await callers.ResolveAsync(call);
         if (request.Keys)
-            RequireLeaseKeys(identity, request.ID, write: false);
+            await RequireLeaseKeysAsync(call, request.ID, write: false);
         Store.Lease.LeaseStatus? found = await member.LeaseTimeToLiveAsync(request.ID, request.Keys, call.CancellationToken);
-        // Once more, since the answer may show keys that were put on the lease after the check.
-        if (found is { } shown && member.Auth.Current.CheckLeaseKeys(identity, shown.Keys, write: false) is { } refusal)
+        // Once more, because keys may have been put on the lease since the check, and users may have changed.
+        if (found is { Keys: [_, ..] shown } && member.Auth.Current is var view
+            && view.CheckLeaseKeys(await callers.ResolveAsync(call, view), shown, write: false) is { } refusal)
+        {
             return refusal;
+        }
         if (Audit is not null && found is { Keys: [_, ..] keys } && await Audit.RecordShownAsync(call, Verbs.LeaseGet, keys) is { } failure)
             return failure;
         var response = new LeaseTimeToLiveResponse { Header = headers.Create(), ID = request.ID, TTL = -1 };
@@ -134,10 +136,11 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         // As in Go's etcd, the list needs no quorum. Only a member that knows that it lags catches up first.
         if (member.AppliedIndex < member.CommittedIndex && member.HasLeader)
             await member.ReadBarrierAsync(call.CancellationToken);
-        Identity identity = await callers.ResolveAsync(call);
+        AuthView view = member.Auth.Current;
+        Identity identity = await callers.ResolveAsync(call, view);
         long[] leases = member.Leases.List();
-        foreach (long id in member.Auth.Current.Enabled ? leases : [])
-            RequireLeaseKeys(identity, id, write: false);
+        foreach (long id in view.Enabled ? leases : [])
+            RequireLeaseKeys(view, identity, id, write: false);
         var response = new LeaseLeasesResponse { Header = headers.Create() };
         response.Leases.AddRange(leases.Select(static id => new LeaseStatus { ID = id }));
         call.WriteMessage(response);
@@ -147,13 +150,15 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     /// <summary>Authentication on: some user, who must have the right to every key that hangs on the lease.</summary>
     private async ValueTask RequireLeaseKeysAsync(ServerCall call, long leaseId, bool write)
     {
-        if (member.Auth.Current.Enabled)
-            RequireLeaseKeys(await callers.RequireUserAsync(call), leaseId, write);
+        if (member.Auth.Current is not { Enabled: true } view)
+            return;
+        Identity identity = await callers.ResolveAsync(call, view);
+        RequireLeaseKeys(view, identity.UserName.Length > 0 ? identity : throw new EtcdException(EtcdError.UserEmpty), leaseId, write);
     }
 
-    private void RequireLeaseKeys(Identity identity, long leaseId, bool write)
+    private void RequireLeaseKeys(AuthView view, Identity identity, long leaseId, bool write)
     {
-        if (member.Leases.KeysOf(leaseId) is { } keys && member.Auth.Current.CheckLeaseKeys(identity, keys, write) is { } refusal)
+        if (member.Leases.KeysOf(leaseId) is { } keys && view.CheckLeaseKeys(identity, keys, write) is { } refusal)
             throw new EtcdException(refusal);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class MaintenanceService(
     [
         new(Service, "Alarm", AlarmAsync)
         {
-            Right = call => Reads((ServerCall)call) ? rights.User(call) : rights.Root(call),
+            Right = call => Reads((ServerCall)call) ? rights.User(call) : rights.RootForChange(call),
             Cost = Costs.Small,
             Verb = Verbs.AlarmChange,
             VerbOfRequest = VerbOfAlarm,
@@ -52,7 +52,7 @@ internal sealed class MaintenanceService(
             EndsByItself = true,
         },
         new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.MoveLeader },
-        new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Downgrade },
+        new(Service, "Downgrade", DowngradeAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.Downgrade },
     ];
 
     /// <summary>For a call that works on the database's file. The transport would take its error for a client that has gone.</summary>

@@ -129,7 +129,11 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     {
         try
         {
-            return (WatchOwner.Of(call, await callers.ResolveAsync(call, view), view), null);
+            Identity identity = await callers.ResolveAsync(call, view);
+            // A signed token may be from before the user's present password.
+            return identity is { UserName.Length: > 0 } && identity.AuthRevision < view.Revision
+                ? (null, EtcdError.AuthOldRevision)
+                : (WatchOwner.Of(call, identity, view), null);
         }
         catch (EtcdException refusal)
         {

@@ -14,6 +14,7 @@ internal sealed record Arguments
           --first S                     seed to begin with (default: from the clock)
           --step N                      every Nth seed
           --everything                  only the seeds that have every feature on at once
+          --users                       only the seeds with users and roles
           --pods                        StatefulSets, which are also copied, restored and recovered
           --members N  --clients N  --seconds N   size of a run
           --faults 1,5,7 | none         only these faults of the seed's plan
@@ -31,6 +32,8 @@ internal sealed record Arguments
     public ulong Step { get; init; } = 1;
 
     public bool WantsEverything { get; init; }
+
+    public bool WantsUsers { get; init; }
 
     public bool RunsPods { get; init; }
 
@@ -72,6 +75,7 @@ internal sealed record Arguments
                     "--first" => parsed with { FirstSeed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--step" => parsed with { Step = Math.Max(ulong.Parse(words[++i], CultureInfo.InvariantCulture), 1) },
                     "--everything" => parsed with { WantsEverything = true },
+                    "--users" => parsed with { WantsUsers = true },
                     "--pods" => parsed with { RunsPods = true },
                     "--members" => parsed with { Members = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--clients" => parsed with { Clients = int.Parse(words[++i], CultureInfo.InvariantCulture) },
@@ -95,7 +99,8 @@ internal sealed record Arguments
     }
 
     /// <summary>Without end.</summary>
-    public IEnumerable<RunPlan> Plans() => Candidates().Select(PlanFor).Where(plan => !WantsEverything || plan.HasEverything);
+    public IEnumerable<RunPlan> Plans() =>
+        Candidates().Select(PlanFor).Where(plan => (!WantsEverything || plan.HasEverything) && (!WantsUsers || plan.ChangesUsers));
 
     public bool Goes(ulong done, TimeSpan elapsed) => Seeds is { } count ? done < count : elapsed < TimeSpan.FromMinutes(Minutes);
 

@@ -73,6 +73,6 @@ internal static class Program
                 break;
         }
         report.Print(Console.Out, watch.Elapsed);
-        return report.FailedSeeds == 0 ? 0 : Failed;
+        return report.HasPassed ? 0 : Failed;
     }
 }

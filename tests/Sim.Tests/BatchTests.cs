@@ -1,12 +1,13 @@
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
+using Etcd.TestKit;
 
 namespace Etcd.Simulation.Tests;
 
 /// <summary>The same seeds each time; <c>./dev sim</c> tries others.</summary>
 public sealed class BatchTests
 {
-    private const int AllSeeds = 200;
+    private const int AllSeeds = 200, SeedsInCi = 60;
 
     private static readonly int[] s_chosen = [1, 2, 7, 11, 40, 715, 1189];
 
@@ -22,9 +23,16 @@ public sealed class BatchTests
         Assert.Contains("rejoined under a new id", plans.Select(AssertNothingIsFound).ToArray().SelectMany(static run => run.Reached));
     }
 
-    [Fact(Explicit = true)]
-    public void FurtherSeeds_FindNothing() =>
-        Assert.All(Plans(Enumerable.Range(1, AllSeeds).Except(s_chosen)), static plan => AssertNothingIsFound(plan));
+    [Fact, SystemTest]
+    public void FurtherSeeds_FindNothing_AndKeepTheExcusesUnderTheirCaps()
+    {
+        var report = new BatchReport();
+
+        foreach (RunPlan plan in Plans(Enumerable.Range(1, Tier.IsLong ? AllSeeds : SeedsInCi).Except(s_chosen)))
+            report.Add(AssertNothingIsFound(plan));
+
+        Assert.Empty(report.OverusedExcuses);
+    }
 
     private static RunPlan[] Plans(IEnumerable<int> seeds) => [.. seeds.Select(static seed => RunPlan.For((ulong)seed))];
 

@@ -56,6 +56,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.ResponseKeepsItsPages), "leak")]
     [InlineData(nameof(PlantedBug.StalledLeaderExpiresLeases), "lease: expired at a stalled leader")]
     [InlineData(nameof(PlantedBug.ExpiredCandidateWins), "lock: wrong owner")]
+    [InlineData(nameof(PlantedBug.TokenSurvivesPasswordChange), "rights: wrong response")]
     public void Bug_IsFoundByASeedThatPassesWithoutIt(string bug, string check)
     {
         RunPlan? failing = Enumerable.Range(1, int.MaxValue)

@@ -16,7 +16,7 @@ public sealed class SettingsTests
         ("World draws it for each machine", "WalDirectory"),
         ("the plan decides them for the cluster", "Archive Autopilot Audit Keys ForceNewCluster"),
         ("the deployment decides them", "AssignedId Advice DiscardsUnusedLog HasServed MovedFrom FindCertificateFailure ResealKeys"),
-        ("they need what is not simulated", "ClusterDiscovery ReadCpuLimit AuthToken KeyProtection LeaseClock"),
+        ("they need what is not simulated", "ClusterDiscovery ReadCpuLimit KeyProtection LeaseClock"),
         ("they give up a promise that is checked", "UnsafeNoFsync StrictReconfigCheck"),
         ("they change only messages or costs", "WarningApplyDuration ClientToolFlags BcryptCost"),
         ("it acts every five minutes, and a run is shorter", "AutoCompactionRevisions"));

@@ -12,6 +12,7 @@ internal static class SuitablePlans
     {
         PlantedBug.StaleReadAfterStart => plan.Members == 1,
         PlantedBug.OldFilesGoTooEarly or PlantedBug.DefragmentationWithoutSync => plan.Encrypts,
+        PlantedBug.TokenSurvivesPasswordChange => plan is { ChangesUsers: true, SignsTokens: false },
         _ when plan.Members == 1 => false,
         PlantedBug.ArchiveIgnoresLostRace => plan.Archives,
         PlantedBug.MembersAreNotCompared => plan.RestoresSnapshots,

@@ -63,7 +63,7 @@ internal sealed class ArchiveChecker(World world)
                     && (world.States.Cluster.IsRemoved(only.Head.WriterId) || (only.Head.Sequence == 1 && IsClaimUnsaved))
                     && world.Members.Where(static each => each.IsWanted).All(LacksClaimAndSaysSo);
                 if (IsOrphaned)
-                    world.Reached.Add("no member's disk names the timeline");
+                    world.Excuses.Add(Excuse.OrphanedTimeline);
                 else
                     world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
                 return;

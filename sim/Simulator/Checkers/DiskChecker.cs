@@ -114,7 +114,7 @@ internal sealed class DiskChecker(World world, SimMember machine)
     }
 
     /// <summary>Such a member deletes its log.</summary>
-    private bool IsRepeatingFirstStart() => machine is { Running: null, WasDamaged: false, HasWrongData: false }
+    private bool IsRepeatingFirstStart() => machine is { Running: null, HasDamage: false, HasWrongData: false }
         && !WriteAheadLog.Exists(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped), machine.Options.LogDirectory);
 
     private SavedLog? ReadSynced() => Read(() => ReadLog(machine.Disk.AfterPowerCut(0, UnsyncedFates.Dropped)));
@@ -122,14 +122,15 @@ internal sealed class DiskChecker(World world, SimMember machine)
     private SavedLog ReadLog(CrashDisk disk)
     {
         string folder = machine.Options.LogDirectory;
-        WalSnapshot start = WalReader.NewestSnapshots(disk, folder, static (damage, _) => throw damage)[^1];
+        // Damage stays in a segment that no start needs.
+        WalSnapshot start = WalReader.NewestSnapshots(disk, folder, machine.WasDamaged ? null : static (damage, _) => throw damage)[^1];
         WalContents contents = WalReader.Read(disk, folder, start, machine.Keys);
         return new SavedLog(start, contents.HardState, contents.Entries);
     }
 
     private SavedLog? Read(Func<SavedLog?> read)
     {
-        if (machine.WasDamaged || machine.HasWrongData || machine.Drive.HasFailed || machine.MemberId == 0)
+        if (machine.HasDamage || machine.HasWrongData || machine.Drive.HasFailed || machine.MemberId == 0)
             return null;
         using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Other);
         try

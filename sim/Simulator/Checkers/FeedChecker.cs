@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Server.Feed;
 using Etcd.Simulation.Cluster;
@@ -10,22 +11,27 @@ namespace Etcd.Simulation.Checkers;
 
 /// <summary>Reads the feed of each life of each member, at times too slowly: all give the same entry for an index, only applied ones, and
 /// none is skipped without a reported gap. No request is in two entries.</summary>
-internal sealed class FeedChecker(SimRandom chance, Findings findings)
+internal sealed class FeedChecker(SimRandom chance, Findings findings, HashSet<Excuse> excuses)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_longPause = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<ulong, Entry> _entries = [];
     private readonly Dictionary<string, ulong> _indexOfRequest = [];
     private readonly List<(string Name, TimeSpan Skew, DateTimeOffset Time)> _starts = [];
-    private bool _idsMayRepeat;
+
+    /// <summary>What the request ids of the members that may repeat one begin with.</summary>
+    private readonly HashSet<ushort> _repeaters = [];
 
     /// <summary>In a turn of the member's process, when it has started.</summary>
     public void Follow(SimMember machine)
     {
         // Request ids begin at the time of the start, so a member whose clock was set back may repeat one.
         DateTimeOffset now = machine.Clock!.GetUtcNow();
-        _idsMayRepeat |= _starts.Exists(earlier =>
-            earlier.Name == machine.Name && earlier.Skew != machine.Skew && Math.Abs((now - earlier.Time).TotalMilliseconds) < 50);
+        if (_starts.Exists(earlier =>
+            earlier.Name == machine.Name && earlier.Skew != machine.Skew && Math.Abs((now - earlier.Time).TotalMilliseconds) < 50))
+        {
+            _repeaters.Add((ushort)machine.MemberId);
+        }
         _starts.Add((machine.Name, machine.Skew, now));
         if (!machine.HasWrongData)
             _ = FollowAsync(machine.Name, machine.Running!, machine.Clock!);
@@ -65,7 +71,10 @@ internal sealed class FeedChecker(SimRandom chance, Findings findings)
         if (_entries.TryAdd(index, entry) && entry is { Type: EntryType.Normal, Data.IsEmpty: false })
         {
             string request = Convert.ToHexString(entry.Data.Span); // With its id.
-            if (!_indexOfRequest.TryAdd(request, index) && !_idsMayRepeat)
+            bool isRepeated = !_indexOfRequest.TryAdd(request, index);
+            if (isRepeated && _repeaters.Contains((ushort)(RaftRequestFields.Parse(entry.Data.Span).Id >> 48)))
+                excuses.Add(Excuse.RepeatedRequestId);
+            else if (isRepeated)
                 findings.Add("logged twice", $"entries {_indexOfRequest[request]} and {index} are both {request}");
         }
         Entry known = _entries[index];

@@ -23,9 +23,7 @@ internal sealed class QuorumChecker(World world)
         if (quorum.Length < cluster.Quorum || quorum.Length == world.Members.Count)
             return;
         world.Network.MendAmong(quorum);
-        // Without pre-vote, a member that is heard but hears nobody can restart the others' election timers forever, as in Go.
-        SimMember[] off = [.. world.Members.Except(quorum).Where(each =>
-            each is { IsWanted: true, HasDamage: false } && (_chance.Chance(6000) || each.StartOptions is { PreVote: false }))];
+        SimMember[] off = [.. world.Members.Except(quorum).Where(each => each is { IsWanted: true, HasDamage: false } && _chance.Chance(6000))];
         foreach (SimMember machine in off)
         {
             machine.StaysOff = true;
@@ -35,8 +33,9 @@ internal sealed class QuorumChecker(World world)
         var client = new ApiClient(world, "last client");
         client.Start(() => WriteAsync(client, quorum));
         world.Scheduler.RunUntil(world.Scheduler.Now + s_patience, () => _isOver || world.Findings.All.Count > 0);
-        // A change that was under way may have left the chosen members in a minority.
-        if (!_isOver && world.States.Cluster.Voters.Select(static voter => voter.Id).SequenceEqual(cluster.ConfState.Voters))
+        if (!_isOver && !world.States.Cluster.Voters.Select(static voter => voter.Id).SequenceEqual(cluster.ConfState.Voters))
+            world.Excuses.Add(Excuse.QuorumChanged);
+        else if (!_isOver)
             world.Findings.Add("no progress with a quorum", string.Join("; ", quorum.Select(ClusterRun.Describe)));
         _isOver = true;
         foreach (SimMember machine in off)

@@ -10,7 +10,6 @@ using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
@@ -51,7 +50,7 @@ internal sealed class StateChecker(World world)
         // A write beyond this member's own quota is done all the same, as in Go.
         EtcdError? error = result.Error == EtcdError.NoSpace && result.Revision > 0 ? null : result.Error;
         LastIndexOverQuota = Math.Max(LastIndexOverQuota, error == result.Error ? 0 : entry.Index);
-        var own = new FirstResult(machine.Name, entry, error, StoredState.Of(rooms), ReplayedState.Of(rooms), rooms.Auth.Current);
+        var own = new FirstResult(machine.Name, entry, error, StoredState.Of(rooms), ReplayedState.Of(rooms));
         if (_results.TryGetValue(entry.Index, out FirstResult? first))
         {
             string? difference = first.Entry.Term != entry.Term || !first.Entry.Data.Span.SequenceEqual(entry.Data.Span) ? "another entry"
@@ -74,8 +73,10 @@ internal sealed class StateChecker(World world)
         Cluster = rooms.Cluster.Current;
         if (entry.Type == EntryType.ConfChange && world.Plan.RemovesDead)
             world.Members.ForEach(each => each.IsBeingRemoved |= Cluster.IsRemoved(each.MemberId));
-        if (entry.Index == (ulong)_model.Count && _model.Count > 0)
-            _model.Add(Execute(own, _model[^1]));
+        if (entry.Index != (ulong)_model.Count || _model is not [.., var before])
+            return;
+        _model.Add(Execute(own, before));
+        world.Rights.Add(before, ReadLogged(entry), error);
     }
 
     /// <summary>Adds an entry to the model that a member has stored, and was killed before it could report. No other member may ever apply
@@ -87,6 +88,7 @@ internal sealed class StateChecker(World world)
         bool hadEffect = rooms.Mvcc.CurrentRevision != before.Revision || rooms.Leases.Count != before.Leases.Count
             || rooms.Mvcc.CompactedRevision > before.Compacted;
         _model.Add(hadEffect && ReadRequest(entry) is { } request ? new Execution(before, request).After : before);
+        world.Rights.Add(before, ReadLogged(entry), error: null, isKnown: false);
         world.Log.Compactions.Add(_model[^1].Compacted);
     }
 
@@ -106,11 +108,6 @@ internal sealed class StateChecker(World world)
     public bool HasChanged(ulong from, ulong to) => from < to
         && _results.TryGetValue(from, out FirstResult? older) && _results.TryGetValue(to, out FirstResult? newer)
         && Differ(older.Stored, newer.Stored);
-
-    /// <summary>Whether the user has had the right to read the pair at any time since it was written.</summary>
-    public bool MayHaveRead(string user, KeyValue pair) => _results.Values.Any(state =>
-        state.Stored.Revision >= pair.ModRevision
-        && (!state.Auth.Enabled || state.Auth.CheckRead(new Identity(user, state.Auth.Revision), pair.Key.Span, default) is null));
 
     /// <summary>For a database that was opened without its member.</summary>
     public void CompareDatabase(string whose, StoreRooms rooms, ulong index)
@@ -153,9 +150,13 @@ internal sealed class StateChecker(World world)
         void Fail(string words) => world.Findings.Add("wrong state", $"at index {index}, {whose} {words}");
     }
 
-    /// <summary>Before cluster version 3.6, the checkpoints of leases are not stored.</summary>
-    private bool Differ(StoredState one, StoredState other) =>
-        one != (_mayForgetCheckpoints ? other with { CheckpointSeconds = one.CheckpointSeconds } : other);
+    private bool Differ(StoredState one, StoredState other)
+    {
+        bool isExcused = one != other && _mayForgetCheckpoints && one == other with { CheckpointSeconds = one.CheckpointSeconds };
+        if (isExcused)
+            world.Excuses.Add(Excuse.ForgottenCheckpoint);
+        return one != other && !isExcused;
+    }
 
     private static string? FindDifference(MvccStore store, long revision, KeyValue[] expected)
     {
@@ -191,13 +192,15 @@ internal sealed class StateChecker(World world)
     }
 
     /// <returns>Null unless the entry changes keys or leases.</returns>
-    public static IMessage? ReadRequest(Entry entry)
-    {
-        if (entry.Type != EntryType.Normal || entry.Data.IsEmpty || RaftRequestFields.Parse(entry.Data.Span).Form != RaftRequestForm.V3)
-            return null;
-        InternalRaftRequest logged = InternalRaftRequest.Parser.ParseFrom(entry.Data.Span);
-        return logged.Put ?? logged.DeleteRange ?? logged.Txn ?? logged.Compaction ?? logged.LeaseGrant ?? (IMessage?)logged.LeaseRevoke;
-    }
+    public static IMessage? ReadRequest(Entry entry) => ReadLogged(entry) is { } logged
+        ? logged.Put ?? logged.DeleteRange ?? logged.Txn ?? logged.Compaction ?? logged.LeaseGrant ?? (IMessage?)logged.LeaseRevoke
+        : null;
+
+    /// <returns>Null unless the entry has a request of the v3 API.</returns>
+    public static InternalRaftRequest? ReadLogged(Entry entry) =>
+        entry.Type != EntryType.Normal || entry.Data.IsEmpty || RaftRequestFields.Parse(entry.Data.Span).Form != RaftRequestForm.V3
+            ? null
+            : InternalRaftRequest.Parser.ParseFrom(entry.Data.Span);
 
     private void CheckCommit(SimMember machine, Entry entry)
     {
@@ -210,5 +213,5 @@ internal sealed class StateChecker(World world)
             .Skip(cluster.Quorum - 1).Any();
     }
 
-    private sealed record FirstResult(string By, Entry Entry, EtcdError? Error, StoredState Stored, ReplayedState Replayed, AuthView Auth);
+    private sealed record FirstResult(string By, Entry Entry, EtcdError? Error, StoredState Stored, ReplayedState Replayed);
 }

@@ -11,28 +11,31 @@ using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Model;
+using Etcd.Simulation.Rights;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Google.Protobuf;
 
 namespace Etcd.Simulation.Clients;
 
-/// <summary>The process of one client, and its way to the members' API. Every response goes to the <see cref="ResponseChecker"/>.</summary>
+/// <summary>The process of one client, and its way to the members' API. Every response goes to the <see cref="ResponseChecker"/>
+/// and the <see cref="AccessChecker"/>.</summary>
 internal sealed class ApiClient(World world, string name)
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
-    private static readonly X509Certificate2 s_root = MakeRootCertificate();
+    private static readonly System.Collections.Concurrent.ConcurrentDictionary<string, X509Certificate2> s_certificates = [];
 
-    private readonly ClientConnection _connection =
-        new() { ClientCertificate = s_root, CertificateNamesUser = true, Accountant = new MemoryAccountant() };
+    /// <summary>By the name in their certificate. A caller with a token has root's, which the token must override.</summary>
+    private readonly Dictionary<string, ClientConnection> _connections = [];
+
+    /// <summary>Gives the credentials of each login that has succeeded.</summary>
+    public event Action<Login>? LoggedIn;
 
     public SimProcess Process { get; } = world.NewClientProcess(name);
 
     public SimRandom Chance { get; } = SimRandom.For(world.Plan.Seed, name);
-
-    /// <inheritdoc cref="SimCall.Token"/>
-    public string? Token { get; set; }
 
     /// <summary>After so many flushes in 10 000 it reads nothing for a while.</summary>
     public int Slowness { get; set; }
@@ -45,36 +48,57 @@ internal sealed class ApiClient(World world, string name)
     /// <param name="method">Such as <c>KV/Put</c>.</param>
     /// <param name="target">Null for any member.</param>
     public Task<CallAnswer<T>> CallAsync<T>(string method, IMessage request, SimMember? target = null, TimeSpan? patience = null)
-        where T : class, IMessage, new()
-    {
-        SimMember machine = target ?? world.PickMember(Chance);
-        TimeSpan limit = patience ?? Patience;
-        return world.ClientNetwork.CarryAsync(Process, machine, _ => ServeAsync<T>(machine, method, request, limit), limit);
-    }
+        where T : class, IMessage, new() => CallAsync(new Drawn(method, request), new T(), Login.Root, target, patience ?? Patience);
+
+    /// <summary>As <see cref="CallAsync{T}(string, IMessage, SimMember?, TimeSpan?)"/>, for any method and caller.</summary>
+    public Task<CallAnswer<IMessage>> SendAsync(Drawn call, Login? who = null) =>
+        CallAsync(call, call.NewResponse(), who ?? Login.Root, target: null, Patience);
 
     /// <summary>In the process of a member that runs.</summary>
-    public SimCall Open(SimMember machine, string method, Action<ReadOnlyMemory<byte>> deliver)
+    public SimCall Open(SimMember machine, string method, Login who, Action<ReadOnlyMemory<byte>> deliver)
     {
         (SimProcess server, SimPorts ports) = (machine.Process!, machine.Ports!);
         using (SimProcess.Enter(null))
-            ports.Api ??= new EtcdApi(machine.Running!, DrawnSettings.ForApi(machine.Chance), new MetricRegistry(), machine.Clock!);
-        world.Calls[method] = world.Calls.GetValueOrDefault(method) + 1;
-        return new SimCall(ports.Api, _connection, method, deliver)
         {
-            Token = Token,
+            ports.ApiOptions ??= DrawnSettings.ForApi(machine.Chance);
+            ports.Api ??= new EtcdApi(machine.Running!, ports.ApiOptions, new MetricRegistry(), machine.Clock!);
+        }
+        world.Calls[method] = world.Calls.GetValueOrDefault(method) + 1;
+        return new SimCall(ports.Api, ConnectionOf(who), method, deliver)
+        {
+            Token = who.Token,
             ReadByClientAsync = () =>
                 !world.LoadIsOver && Chance.Chance(Slowness) ? world.PauseAsync(server, Chance.Milliseconds(4, 4000)) : Task.CompletedTask,
         };
     }
 
-    private async Task<CallAnswer<T>> ServeAsync<T>(SimMember machine, string method, IMessage request, TimeSpan limit)
-        where T : class, IMessage, new()
+    private Task<CallAnswer<T>> CallAsync<T>(Drawn drawn, T response, Login who, SimMember? target, TimeSpan limit)
+        where T : class, IMessage
+    {
+        SimMember machine = target ?? world.PickMember(Chance);
+        return world.ClientNetwork.CarryAsync(Process, machine, _ => ServeAsync(machine, drawn, response, who, limit), limit);
+    }
+
+    private ClientConnection ConnectionOf(Login who)
+    {
+        string name = who.Token is null ? who.User : Access.Root;
+        return _connections.TryGetValue(name, out ClientConnection? known) ? known : _connections[name] = new ClientConnection
+        {
+            ClientCertificate = s_certificates.GetOrAdd(name, MakeCertificate),
+            CertificateNamesUser = true,
+            Accountant = new MemoryAccountant(),
+        };
+    }
+
+    private async Task<CallAnswer<T>> ServeAsync<T>(SimMember machine, Drawn drawn, T response, Login who, TimeSpan limit)
+        where T : class, IMessage
     {
         if (!machine.Ports!.IsClientPortOpen)
             return new(CallFate.Refused, null);
-        (var response, SimProcess server) = (new T(), machine.Process!);
+        (string method, IMessage request, SimProcess server) = (drawn.Method, drawn.Request, machine.Process!);
         ulong applied = machine.Running!.AppliedIndex, oldest = ResponseChecker.IsLocal(request) ? applied : world.States.PublishedIndex;
-        using SimCall call = Open(machine, method, message => Merge(response, message.Span));
+        using SimCall call = Open(machine, method, who, message => Merge(response, message.Span));
+        OpenCall rights = world.Rights.Begin(machine, who);
         // The server's clock may reach the deadline before the client's.
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
         call.Send(request);
@@ -87,15 +111,19 @@ internal sealed class ApiClient(World world, string name)
         IMessage? whole = error is not null ? null : response is RangeStreamResponse merged ? merged.RangeResponse : response;
         if (world.Scheduler.Trace.HasText)
             world.Note(server, $"{name}: {method} {request} → {whole}{error?.Message}");
-        bool isJudged = !server.IsDead && response switch
-        {
-            RangeStreamResponse => error != EtcdError.Compacted, // A compaction may overtake the stream.
-            // As in Go, these may show half of an entry.
-            LeaseTimeToLiveResponse or LeaseLeasesResponse => world.Plan is { Preempts: false, DamagesFiles: false },
-            _ => true,
-        };
+        // A compaction may overtake a stream.
+        bool isJudged = !server.IsDead && !(response is RangeStreamResponse && error == EtcdError.Compacted);
         if (isJudged && ResponseChecker.Judge(world.States.Model, (int)oldest, request, whole, error) is { } wrong)
-            world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
+        {
+            if (response is LeaseTimeToLiveResponse or LeaseLeasesResponse && (world.Plan.Preempts || machine.WasDamaged))
+                world.Excuses.Add(Excuse.HalfAppliedLease);
+            else
+                world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
+        }
+        // A stream that is cut off has shown what it sent until then.
+        bool hasShown = error is not null && response.CalculateSize() > 0;
+        if (!server.IsDead && world.Rights.End(rights, request, hasShown ? response : whole, hasShown ? null : error) is { } login)
+            LoggedIn?.Invoke(login);
         if (whole is SnapshotResponse saved && !server.IsDead)
             machine.Witness!.Disk.CheckSavedSnapshot(saved.Blob.ToByteArray(), applied);
         if (error == EtcdError.DatabaseDamaged && !machine.WasDamaged && !server.IsDead)
@@ -138,10 +166,10 @@ internal sealed class ApiClient(World world, string name)
         }
     }
 
-    private static X509Certificate2 MakeRootCertificate()
+    private static X509Certificate2 MakeCertificate(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=root", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(name.Length == 0 ? "O=root" : $"CN={name}", key, HashAlgorithmName.SHA256);
         return request.Create(
             request.SubjectName, X509SignatureGenerator.CreateForECDsa(key), SimClock.Start, SimClock.Start.AddYears(1), [1]);
     }

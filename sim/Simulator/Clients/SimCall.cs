@@ -29,7 +29,7 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
 
     public override ReadOnlyMemory<byte> Message => _request;
 
-    /// <summary>Without a token, the caller is root by its certificate.</summary>
+    /// <summary>Without a token, the certificate names the caller.</summary>
     public string? Token { get; init; }
 
     /// <summary>Completes when the client has read what was flushed.</summary>

@@ -1,6 +1,8 @@
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Model;
+using Etcd.Simulation.Rights;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 
@@ -14,9 +16,13 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
     private readonly Queue<WatchRequest> _requests = new();
     private TimeSpan _lastRequest, _lastResponse;
     private SimCall? _call;
+    private (OpenCall Call, WatchCreateRequest Watch)? _judged;
     private bool _isClosed;
 
     public SimMember Machine => machine;
+
+    /// <summary>Any caller but root has one watch, whose responses go to the <see cref="AccessChecker"/>.</summary>
+    public Login Who { get; init; } = Login.Root;
 
     /// <summary>A client also leaves a member that was removed, which may never learn of that.</summary>
     public bool IsOpen => !_isClosed && IsServed && _call is not { HasEnded: true } && machine.IsWanted;
@@ -32,7 +38,9 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
             if (!IsOpen)
                 return;
             bool isFirst = _call is null;
-            _call ??= client.Open(machine, "Watch/Watch", Deliver);
+            _call ??= client.Open(machine, "Watch/Watch", Who, Deliver);
+            if (isFirst && Who != Login.Root)
+                _judged = (world.Rights.Begin(machine, Who), request.CreateRequest);
             Note(_requests.Peek());
             _call.Send(_requests.Dequeue());
             if (isFirst)
@@ -52,6 +60,7 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
         {
             using (call)
                 await call.RunAsync();
+            _judged?.Call.Use.End(isAccepted: false);
         }
         catch (Exception failure) when (IsServed && !machine.Drive.HasFailed)
         {
@@ -65,6 +74,8 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
             return;
         WatchResponse response = WatchResponse.Parser.ParseFrom(message.Span);
         Note(response);
+        if (_judged is var (call, watch))
+            world.Rights.Watched(call, watch, response);
         client.Process.After(Delay(ref _lastResponse), "watch response", () =>
         {
             if (!_isClosed)

@@ -238,7 +238,7 @@ internal sealed class SimMember
     }
 
     /// <summary>Its later lives need not keep the vote and the revision of the earlier ones.</summary>
-    public void ForgetPromises() => Promises = new PromiseChecker(Name, _findings);
+    private void ForgetPromises() => Promises = new PromiseChecker(Name, _findings);
 
     /// <summary>Before the first start: the disk gets the files that another machine has at this moment.</summary>
     public void CopyDiskOf(SimMember original)

@@ -18,6 +18,8 @@ internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line) : IP
     /// <summary>Made at the first call of a client.</summary>
     public EtcdApi? Api { get; set; }
 
+    public ApiOptions? ApiOptions { get; set; }
+
     /// <summary>The requests that wait for their last response.</summary>
     public HashSet<SimCall> OpenCalls { get; } = [];
 

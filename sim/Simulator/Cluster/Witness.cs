@@ -99,6 +99,10 @@ internal sealed class Witness(World world, SimMember machine)
         using SimProcess.Scope check = SimProcess.Enter(null);
         if (entry.Index != _lastApplied + 1 || entry.Type == EntryType.ConfChange)
             _batches = 0; // The state was loaded from files, or has other members.
+        if (entry.Index != _lastApplied + 1)
+            world.Rights.Tokens.SkippedEntries(machine);
+        if (world.Plan.ChangesUsers && result.Error is null && StateChecker.ReadLogged(entry)?.Authenticate is { } login)
+            world.Rights.Tokens.Applied(machine, login.SimpleToken);
         _lastApplied = entry.Index;
         if (entry.Type == EntryType.ConfChange)
             _disk.CheckMembershipChange(entry);
@@ -119,6 +123,8 @@ internal sealed class Witness(World world, SimMember machine)
         if (machine is not { Running: { } member, HasWrongData: false } || _published == (member, member.AppliedIndex))
             return;
         _published = (member, member.AppliedIndex);
+        if (member.AppliedIndex > _lastApplied)
+            world.Rights.Tokens.SkippedEntries(machine);
         world.States.Published(member.AppliedIndex);
         if (member.AppliedIndex == _lastApplied && machine is { HasDamage: false, Drive.HasFailed: false } && _chance.Below(++_batches) < 2)
         {

@@ -4,6 +4,8 @@ using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
+using Etcd.Wal.Records;
+using Etcd.Wal.Segments;
 
 namespace Etcd.Simulation.Faults;
 
@@ -49,6 +51,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         string[] others = chance.Below(10) switch
         {
             0 => List(target.Options.LogDirectory, ".wal")[..^(kind == FaultKind.LostFile ? 1 : 0)],
+            3 when kind != FaultKind.LostFile => List(target.Options.LogDirectory, ".wal")[^1..],
             1 => List(target.Options.SnapDirectory, ".snap"),
             2 => [.. new[] { target.Options.ChecksumPath }.Where(target.Disk.FileExists)],
             _ => [],
@@ -67,8 +70,8 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         using IFile file = target.Disk.OpenFile(path, FileOpenMode.ReadWrite);
         byte[] content = new byte[file.Length];
         file.Read(0, content);
-        // Zeros over the last records of a log are what a power cut leaves, too.
-        int used = content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1 - (isLog && kind != FaultKind.FlippedBit ? 2 * PageBytes : 0);
+        bool isTail = isLog && kind != FaultKind.FlippedBit && path == List(target.Options.LogDirectory, ".wal")[^1];
+        int used = isTail ? EndOfProvedRecords(file, path) : content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
         if (used <= 0)
             return;
         int[] written = [.. Enumerable.Range(0, used).Where(offset => content[offset] != 0).DefaultIfEmpty()];
@@ -80,9 +83,19 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         else
             file.Write(page, Older(content, page, bytes));
         file.SyncData();
-        // A start takes zeros anywhere in the newest segment for a torn write, and drops what follows (docs/recover/damage.md#limits).
-        if (isLog && kind != FaultKind.FlippedBit && path == List(target.Options.LogDirectory, ".wal")[^1])
-            target.ForgetPromises();
+    }
+
+    /// <summary>Zeros in the last two synced batches of a log are what a power cut leaves, too (docs/recover/damage.md#limits).</summary>
+    /// <returns>The end of the whole pages before those batches.</returns>
+    private static int EndOfProvedRecords(IFile file, string path)
+    {
+        var reader = new RecordReader([new Segment(file, default, path)]);
+        List<WalRecord> records = [];
+        while (reader.TryRead(out WalRecord record))
+            records.Add(record);
+        int lastState = records.FindLastIndex(Math.Max(records.Count - 2, 0), static each => each.Type == RecordType.State);
+        int entry = records.FindLastIndex(Math.Max(lastState, 0), static each => each.Type is RecordType.Entry or RecordType.EncryptedEntries);
+        return entry < 0 ? 0 : (int)records[entry].Offset / PageBytes * PageBytes;
     }
 
     /// <summary>What a lost write leaves in a database: a sound page with the right number and other content.</summary>

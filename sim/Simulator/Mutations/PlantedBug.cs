@@ -147,4 +147,7 @@ internal enum PlantedBug
 
     /// <summary>A candidate whose lease has expired while it waited is told that it leads.</summary>
     ExpiredCandidateWins,
+
+    /// <summary>A simple token stays valid when its user gets another password.</summary>
+    TokenSurvivesPasswordChange,
 }

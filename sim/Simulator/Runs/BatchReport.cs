@@ -8,11 +8,17 @@ internal sealed class BatchReport
 {
     private readonly SortedDictionary<FaultKind, int> _faults = [];
     private readonly SortedDictionary<string, int> _findings = new(StringComparer.Ordinal), _reached = new(StringComparer.Ordinal);
-    private int _seeds, _undecided;
+    private readonly Dictionary<Excuse, int> _excuses = Excuse.All.ToDictionary(static excuse => excuse, static _ => 0);
+    private int _seeds;
     private TimeSpan _time;
     private long _turns, _calls, _revisions, _hashes;
 
     public int FailedSeeds { get; private set; }
+
+    /// <summary>Two seeds more than the cap are allowed, so that chance does not fail a small batch.</summary>
+    public IEnumerable<Excuse> OverusedExcuses => Excuse.All.Where(excuse => _excuses[excuse] > 2 + (_seeds * excuse.CapPercent / 100));
+
+    public bool HasPassed => FailedSeeds == 0 && !OverusedExcuses.Any();
 
     public void Add(RunResult result)
     {
@@ -22,7 +28,8 @@ internal sealed class BatchReport
         _calls += result.Calls.Values.Sum();
         _revisions += result.Revisions;
         _hashes += result.HashesCompared;
-        _undecided += result.Undecided ? 1 : 0;
+        foreach (Excuse excuse in result.Excuses)
+            _excuses[excuse]++;
         foreach ((FaultKind kind, int count) in result.Faults)
             _faults[kind] = _faults.GetValueOrDefault(kind) + count;
         foreach (string what in result.Reached)
@@ -34,10 +41,13 @@ internal sealed class BatchReport
 
     public void Print(TextWriter output, TimeSpan elapsed)
     {
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_seeds} seeds, {_time.TotalHours:F2} simulated hours in {elapsed.TotalMinutes:F1} minutes, {_turns} turns, {_calls} calls, {_revisions} revisions, {_hashes} hashes compared, {_undecided} histories undecided"));
+        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_seeds} seeds, {_time.TotalHours:F2} simulated hours in {elapsed.TotalMinutes:F1} minutes, {_turns} turns, {_calls} calls, {_revisions} revisions, {_hashes} hashes compared"));
         output.WriteLine($"faults: {string.Join(", ", _faults.Select(static f => $"{f.Key} {f.Value}"))}");
         if (_reached.Count > 0)
             output.WriteLine($"reached: {string.Join(", ", _reached.Select(static each => $"{each.Key}: {each.Value}"))}");
+        output.WriteLine($"excused seeds: {string.Join(", ", Excuse.All.Select(excuse => $"{excuse.Name} {_excuses[excuse]}"))}");
+        foreach (Excuse excuse in OverusedExcuses)
+            output.WriteLine($"OVER ITS CAP of {excuse.CapPercent} %: {excuse.Name}. {excuse.Condition}");
         output.WriteLine(FailedSeeds == 0 ? "findings: none" : $"findings in {FailedSeeds} seeds: {string.Join(", ", _findings.Select(static f => $"{f.Key} {f.Value}"))}");
     }
 }

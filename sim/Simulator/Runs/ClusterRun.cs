@@ -6,6 +6,7 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Forking;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Rebuilding;
+using Etcd.Simulation.Rights;
 using Etcd.Simulation.Scheduling;
 using Etcd.TestKit.Histories;
 
@@ -39,7 +40,7 @@ internal sealed class ClusterRun
         _encryption = plan.Encrypts ? new EncryptionChecker(_world) : null;
     }
 
-    /// <summary>The run has met one of the product's documented limits (sim/README.md#limits).</summary>
+    /// <summary>The run has met one of the product's documented limits.</summary>
     private bool NeedsOperator => _world.HasStrandedLastVoter || _archive is { IsOrphaned: true };
 
     /// <param name="text">Where to write what happens; null: nowhere.</param>
@@ -77,7 +78,7 @@ internal sealed class ClusterRun
         var disaster = new Disaster(_world);
         disaster.Happen();
         if (Failed())
-            return Result(undecided: false);
+            return Result();
         text?.WriteLine($"the cluster is lost; virtual time begins again for {_plan.Rebuild}");
         return new ClusterRun(_plan with { Load = s_rebuiltLoad }, text, _world).RunRebuilt(disaster);
     }
@@ -87,11 +88,12 @@ internal sealed class ClusterRun
     {
         Configure(founders: 1);
         _world.Log.Suspend();
+        _world.Excuses.Add(Excuse.RebuiltWithoutModel);
         var checker = new RebuildChecker(disaster, _world);
         if (new Rebuild(disaster, _world).Run() is { } promise)
             checker.CheckStart(promise);
         if (Failed())
-            return Result(undecided: false);
+            return Result();
         _world.Reached.Add($"rebuilt by {_plan.Rebuild}");
         StartClients(watchers: 0, lessees: 0);
         _world.Replacer.Grow();
@@ -113,11 +115,17 @@ internal sealed class ClusterRun
         Recover();
         if (_world.HasStrandedLastVoter)
         {
-            _world.Reached.Add("the last voter missed its leader's removal");
-            return Result(undecided: false);
+            _world.Excuses.Add(Excuse.StrandedLastVoter);
+            CheckSafety(hasEnded: false);
+            return Result();
         }
         TimeSpan calmSince = WaitForCalm();
-        bool undecided = Check(calmSince);
+        if (!Failed())
+        {
+            Task hashing = HashAtTheEnd();
+            _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(10), () => hashing.IsCompleted);
+        }
+        CheckSafety(hasEnded: !Failed(), calmSince);
         if (!Failed())
             new CalmChecker(_world).Check();
         if (!Failed())
@@ -134,10 +142,10 @@ internal sealed class ClusterRun
             new LeadershipChecker(_world).Check();
         if (!Failed() && (_plan.Rebuild == RebuildKind.None || _world.Former is not null))
             _world.Managed?.CheckRejoin();
-        return Result(undecided);
+        return Result();
     }
 
-    private RunResult Result(bool undecided) =>
+    private RunResult Result() =>
         new(
             _plan,
             _world.Findings.All,
@@ -149,7 +157,7 @@ internal sealed class ClusterRun
             _world.Hashes.Compared,
             _world.Faults.Injected,
             _world.Reached,
-            undecided);
+            _world.Excuses);
 
     private bool Failed() => _world.Findings.All.Count > 0;
 
@@ -198,8 +206,12 @@ internal sealed class ClusterRun
             new LeaseClient(i, _world).Start();
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
-        if (_plan.ChangesUsers)
-            new AuthClient(_world).Start();
+        // A rebuilt cluster has no model.
+        if (_plan.ChangesUsers && _world.Former is null)
+        {
+            new Administrator(_world).Start();
+            Array.ForEach(RandomRights.Users, user => new Visitor(user, _world).Start());
+        }
         new BarrierChecker(_world).Start();
         _operator.Start();
         _world.Managed?.Start();
@@ -219,18 +231,13 @@ internal sealed class ClusterRun
         if (Failed())
             return;
         _world.At(_scheduler.Now, "missing machines", _world.Replacer.BootMissing);
-        TimeSpan patience = MayElectSlowly() ? 5 * s_patience : s_patience, deadline = _scheduler.Now + patience;
+        TimeSpan deadline = _scheduler.Now + s_patience;
         // Clients get the answers to their last calls first.
         _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(5), Failed);
         _scheduler.RunUntil(deadline, () => Failed() || HasSettled());
         if (!Failed() && !HasSettled() && !_world.HasStrandedLastVoter)
-            _world.Findings.Add("no recovery", $"after {patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
+            _world.Findings.Add("no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
     }
-
-    /// <summary>Whether a member without pre-vote has a shorter election timeout than another. As in etcd's raft, each of its campaigns
-    /// restarts the other's timer, so with 800 ms against 1,200 ms a longer log gets its turn in only one term of sixteen.</summary>
-    private bool MayElectSlowly() => _world.Members.Any(hasty => hasty.StartOptions is { PreVote: false } options
-        && _world.Members.Any(other => other.StartOptions?.ElectionTimeout > options.ElectionTimeout));
 
     /// <summary>Waits until one leader has led long enough for all leases to end. It may first hand over to a fitter member.</summary>
     /// <returns>Since when the time of every lease has run.</returns>
@@ -268,29 +275,24 @@ internal sealed class ClusterRun
             + $"committed {running.CommittedIndex}, applied {running.AppliedIndex}"
         : $"{member.Name}: down, {member.BootFailure?.Message}";
 
-    private bool Check(TimeSpan calmSince)
+    /// <param name="hasEnded">The cluster has recovered, so open watches must have all events, and leases must have ended.</param>
+    private void CheckSafety(bool hasEnded, TimeSpan calmSince = default)
     {
         Findings findings = _world.Findings;
         if (!Failed())
-        {
-            Task hashing = HashAtTheEnd();
-            _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(10), () => hashing.IsCompleted);
-            new LeaseChecker(_world.Log, findings).Check(_world.Leases, calmSince, _scheduler.Now);
-        }
-        bool stoppedEarly = Failed();
+            new LeaseChecker(_world.Log, findings).Check(_world.Leases, hasEnded ? calmSince : _scheduler.Now, _scheduler.Now);
         new RevisionChecker(_world.Log, findings).Check(_world.History);
         var values = _world.Log.Revisions.SelectMany(static r => r.Changes.Where(static c => c.Value is not null).Select(c => (r.Revision, c.Value!)));
         foreach ((string promise, string words) in HastyWriteJudge.Judge(_world.HastyWrites, values, _world.Log.MissingUpTo, _world.Freezes))
             findings.Add(promise, words);
         HashSet<WatchRecord> open = [.. _watchers.SelectMany(static watcher => watcher.Open)];
         foreach (WatchRecord watch in _world.Watches.Where(static watch => watch.From > 0))
-            new WatchChecker(_world.Log, findings).Check(watch, stoppedEarly || !open.Contains(watch) ? 0 : _world.Log.Last);
+            new WatchChecker(_world.Log, findings).Check(watch, !hasEnded || !open.Contains(watch) ? 0 : _world.Log.Last);
         string? problem = new LinearizabilityChecker().Check(_world.History.Calls);
         if (problem == LinearizabilityChecker.GaveUp)
-            return true;
-        if (problem is not null)
+            _world.Excuses.Add(Excuse.UndecidedHistory);
+        else if (problem is not null)
             findings.Add("not linearizable", problem);
-        return false;
     }
 
     private Task HashAtTheEnd()

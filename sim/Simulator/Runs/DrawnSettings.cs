@@ -1,5 +1,6 @@
 using Etcd.Api;
 using Etcd.Server;
+using Etcd.Simulation.Rights;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -57,6 +58,7 @@ internal static class DrawnSettings
             MaxClusterVersion = Mostly() ? MemberOptions.OwnVersion : chance.OneOf(ClusterVersion.V35, ClusterVersion.V36),
             // No flag sets this one, so all members have the same.
             LeaseCheckpointInterval = TimeSpan.FromSeconds(SimRandom.For(plan.Seed, "checkpoints").OneOf(1, 1, 2, 300)),
+            AuthToken = plan.SignsTokens ? SigningSecret.Setting : given.AuthToken,
             TokenTtl = chance.Milliseconds(1000, 300_000),
             BcryptCost = 4,
         };

@@ -41,7 +41,10 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
 
     public bool TakesLocks => Has("locks", percent: 25);
 
-    public bool ChangesUsers => Has("users", percent: 25);
+    public bool ChangesUsers => Has("users", percent: 35);
+
+    /// <summary>Logins give JSON web tokens instead of simple ones.</summary>
+    public bool SignsTokens => ChangesUsers && Draw(Seed, "signed tokens", percent: 35);
 
     /// <summary>A repair needs a quorum of other members.</summary>
     public bool DamagesFiles => Members >= 3 && Has("damage", percent: 15);

@@ -6,7 +6,6 @@ namespace Etcd.Simulation.Runs;
 /// <param name="TraceHash">Equal for two runs that did the same.</param>
 /// <param name="Time">Virtual time.</param>
 /// <param name="Reached">What the run got to, of the things that faults may prevent.</param>
-/// <param name="Undecided">The history had too many orders to try all.</param>
 internal sealed record RunResult(
     RunPlan Plan,
     IReadOnlyList<Finding> Findings,
@@ -18,7 +17,7 @@ internal sealed record RunResult(
     int HashesCompared,
     IReadOnlyDictionary<FaultKind, int> Faults,
     IReadOnlyList<string> Reached,
-    bool Undecided)
+    IReadOnlySet<Excuse> Excuses)
 {
     /// <summary>This run, which found nothing, and that of the cluster that was rebuilt after it.</summary>
     public RunResult Then(RunResult rebuilt) => new(
@@ -32,7 +31,7 @@ internal sealed record RunResult(
         HashesCompared + rebuilt.HashesCompared,
         Add(Faults, rebuilt.Faults),
         [.. Reached, .. rebuilt.Reached],
-        Undecided || rebuilt.Undecided);
+        Excuses.Union(rebuilt.Excuses).ToHashSet());
 
     private static Dictionary<T, int> Add<T>(IReadOnlyDictionary<T, int> one, IReadOnlyDictionary<T, int> other)
         where T : notnull =>

@@ -12,6 +12,7 @@ using Etcd.Simulation.Model;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Requests;
+using Etcd.Simulation.Rights;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Auth;
 using Etcd.TestKit.Histories;
@@ -40,9 +41,10 @@ internal sealed class World
         Delays = new DelayChecker(Findings);
         Confirmations = new ConfirmationChecker(this);
         Hashes = new HashChecker(Findings);
-        _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
+        _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings, Excuses);
         _world = new SimProcess(scheduler, "world") { Crashed = failure => Findings.Add("simulator", $"{failure}"), IsOutside = true };
         States = new StateChecker(this);
+        Rights = new AccessChecker(this);
         Faults = new FaultInjector(this);
         Replacer = new MemberReplacer(this);
         Managed = plan.IsManaged ? new ManagedCluster(this) : null;
@@ -70,6 +72,8 @@ internal sealed class World
     public Findings Findings { get; }
 
     public StateChecker States { get; }
+
+    public AccessChecker Rights { get; }
 
     public FaultInjector Faults { get; }
 
@@ -118,6 +122,9 @@ internal sealed class World
     /// <summary>What the run got to, of the things that faults may prevent.</summary>
     public List<string> Reached { get; } = [];
 
+    /// <summary>Those that the run has needed.</summary>
+    public HashSet<Excuse> Excuses { get; } = [];
+
     public bool LoadIsOver { get; set; }
 
     public SimProcess NewClientProcess(string name) =>
@@ -128,6 +135,8 @@ internal sealed class World
         KeySpace newest = States.Model is [.., var last] ? last : KeySpace.Empty;
         return new KnownState(Log.Last, newest.Compacted, newest.Keys);
     }, chance);
+
+    public Moment NewestMoment() => new(States.Model is [.., var last] ? last : KeySpace.Empty, Rights.Newest);
 
     /// <summary>Any machine, running or not.</summary>
     public SimMember PickMember(SimRandom chance) => chance.Pick(Members);

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -157,7 +158,9 @@ public sealed class AuthStore
         if (user.Options is not { NoPassword: true } && SetPassword(user, request.Password, request.HashedPassword, salt) is { } refusal)
             return refusal;
         CommitUser(user);
-        _tokens.InvalidateUser(request.Name);
+        string changed = request.Name;
+        Planted.Bug("TokenSurvivesPasswordChange", ref changed, "");
+        _tokens.InvalidateUser(changed);
         return null;
     }
 

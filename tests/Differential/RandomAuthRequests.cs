@@ -3,7 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Scheduling;
 using Google.Protobuf;
 
-namespace Etcd.Simulation.Requests;
+namespace Differential;
 
 /// <summary>Draws the requests of the Auth service, for two users and two roles with rights below <c>x/</c>.</summary>
 internal sealed class RandomAuthRequests(SimRandom chance)

@@ -1,0 +1,132 @@
+using Etcd.Protocol.Auth;
+using Etcd.Protocol.Elections;
+using Etcd.Protocol.Kv;
+using Etcd.Protocol.Locks;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
+
+namespace Etcd.Simulation.Model;
+
+/// <summary>The keys from <see cref="First"/> up to, and without, <see cref="End"/>, which is null if there is no end.</summary>
+internal readonly record struct KeyInterval
+{
+    /// <param name="rangeEnd">As in a request: empty for the key alone, and a zero byte for all keys from it on.</param>
+    public KeyInterval(ByteString key, ByteString rangeEnd) => (First, End) = (key.ToByteArray(), rangeEnd.Span switch
+    {
+        [] => [.. key.Span, 0],
+        [0] => null,
+        _ => rangeEnd.ToByteArray(),
+    });
+
+    public byte[] First { get; }
+
+    public byte[]? End { get; }
+
+    public bool IsEmpty => !EndsAfter(First);
+
+    /// <summary>Whether the others together have each of these keys.</summary>
+    public bool IsWithin(KeyInterval[] others)
+    {
+        for (byte[]? next = First; next is not null && EndsAfter(next);)
+        {
+            if (Array.FindIndex(others, other => other.First.AsSpan().SequenceCompareTo(next) <= 0 && other.EndsAfter(next)) is not (>= 0 and var at))
+                return false;
+            next = others[at].End;
+        }
+        return true;
+    }
+
+    private bool EndsAfter(byte[] key) => End is null || End.AsSpan().SequenceCompareTo(key) > 0;
+}
+
+/// <summary>One of the rights that a request needs while authentication is on (docs/formats/api.md#rights).</summary>
+internal abstract record Need
+{
+    private static readonly Keys s_noKeys = new(ByteString.CopyFrom(1), ByteString.CopyFrom(1), Writes: false);
+
+    /// <returns>Nothing for a request that is open to all.</returns>
+    public static IEnumerable<Need> Of(IMessage request, KeySpace state) => request switch
+    {
+        RangeRequest range => [Read(range.Key, range.RangeEnd)],
+        WatchCreateRequest watch => [Read(watch.Key, watch.RangeEnd)],
+        PutRequest put => [Write(put.Key), .. OfLease(put.Lease, state, writes: true), .. put.PrevKv ? [Read(put.Key)] : (Need[])[]],
+        DeleteRangeRequest { Key: var key, RangeEnd: var end } delete => delete.PrevKv ? [Write(key, end), Read(key, end)] : [Write(key, end)],
+        TxnRequest txn => OfTxn(txn, state).DefaultIfEmpty(s_noKeys),
+        LeaseRevokeRequest revoke => [new AnyUser(), .. OfLease(revoke.ID, state, writes: true)],
+        LeaseKeepAliveRequest renewal => [new AnyUser(), .. OfLease(renewal.ID, state, writes: true)],
+        LeaseTimeToLiveRequest question => [new AnyUser(), .. OfLease(question.Keys ? question.ID : 0, state, writes: false)],
+        LeaseLeasesRequest => [new AnyUser(), .. state.Leases.Keys.SelectMany(id => OfLease(id, state, writes: false))],
+        LockRequest ask => OfCandidate(ask.Name, ask.Lease, state),
+        CampaignRequest campaign => OfCandidate(campaign.Name, campaign.Lease, state),
+        UnlockRequest unlock => [Write(unlock.Key)],
+        LeaderRequest question => [ReadQueue(question.Name)],
+        ProclaimRequest { Leader: var own } => [Read(own.Key), Write(own.Key), .. OfLease(own.Lease, state, writes: true)],
+        ResignRequest { Leader: var own } => [Read(own.Key), Write(own.Key)],
+        AuthUserGetRequest question => [new UserOrRoot(question.Name)],
+        AuthRoleGetRequest question => [new RoleOrRoot(question.Role)],
+        AuthenticateRequest or AuthStatusRequest => [],
+        LeaseGrantRequest or MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => [new AnyUser()],
+        _ => [new RoleOrRoot(Access.Root)],
+    };
+
+    /// <summary>Every candidate for a lock or an election has a key in this range.</summary>
+    public static Keys ReadQueue(ByteString name) => Read(Append(name, "/"), Append(name, "0"));
+
+    /// <summary>Whether a user has it, whatever has proved that name.</summary>
+    public abstract bool IsMetBy(string user, Access access);
+
+    private static Keys Read(ByteString key, ByteString? end = null) => new(key, end ?? ByteString.Empty, Writes: false);
+
+    private static Keys Write(ByteString key, ByteString? end = null) => new(key, end ?? ByteString.Empty, Writes: true);
+
+    private static IEnumerable<Need> OfTxn(TxnRequest txn, KeySpace state) =>
+    [
+        .. txn.Compare.Select(static compare => Read(compare.Key, compare.RangeEnd)),
+        .. txn.Success.Concat(txn.Failure).SelectMany(part => part.RequestTxn is { } nested
+            ? OfTxn(nested, state)
+            : Of(part.RequestRange ?? part.RequestPut ?? (IMessage)part.RequestDeleteRange, state)),
+    ];
+
+    private static IEnumerable<Need> OfLease(long id, KeySpace state, bool writes) =>
+        from KeyValue pair in id == 0 ? [] : state.Keys
+        where pair.Lease == id
+        select new Keys(pair.Key, ByteString.Empty, writes) { IsOfLease = true };
+
+    private static Need[] OfCandidate(ByteString name, long lease, KeySpace state) =>
+        [ReadQueue(name), Write(Append(name, $"/{lease:x}")), .. OfLease(lease, state, writes: true)];
+
+    private static ByteString Append(ByteString name, string text) => ByteString.CopyFromUtf8(name.ToStringUtf8() + text);
+
+    /// <summary>A name is enough, as in Go: a certificate's common name need not be a stored user.</summary>
+    internal sealed record AnyUser : Need
+    {
+        public override bool IsMetBy(string user, Access access) => true;
+    }
+
+    internal sealed record UserOrRoot(string Name) : Need
+    {
+        public override bool IsMetBy(string user, Access access) => user == Name || access.HasRole(user, Access.Root);
+    }
+
+    internal sealed record RoleOrRoot(string Role) : Need
+    {
+        public override bool IsMetBy(string user, Access access) => access.HasRole(user, Role) || access.HasRole(user, Access.Root);
+    }
+
+    internal sealed record Keys(ByteString Key, ByteString End, bool Writes) : Need
+    {
+        /// <summary>The request names the lease, and not this key.</summary>
+        public bool IsOfLease { get; init; }
+
+        public KeyInterval Interval => new(Key, End);
+
+        public override bool IsMetBy(string user, Access access) => access.HasRole(user, Access.Root) || Interval.IsWithin(
+        [
+            .. access.PermissionsOf(user)
+                .Where(granted => granted.PermType != (Writes ? Permission.Types.Type.Read : Permission.Types.Type.Write))
+                .Select(static granted => new KeyInterval(granted.Key, granted.RangeEnd)),
+        ]);
+
+        public override string ToString() => $"{(Writes ? "write" : "read")} [{Key.ToStringUtf8()}, {End.ToStringUtf8()})";
+    }
+}

@@ -1,0 +1,124 @@
+using System.Text;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Model;
+using Etcd.Simulation.Runs;
+using Google.Protobuf;
+
+namespace Etcd.Simulation.Rights;
+
+/// <summary>Keeps the model of rights in step with the log, and gives the <see cref="AccessJudge"/> every entry, response and event.</summary>
+internal sealed class AccessChecker(World world)
+{
+    private readonly List<Access> _states = [Access.Empty];
+
+    /// <summary>What looks wrong, and is judged again with the next state.</summary>
+    private readonly List<Action> _doubts = [];
+
+    public Access Newest => _states[^1];
+
+    public TokenLives Tokens { get; } = new();
+
+    /// <summary>Adds the state after the next entry.</summary>
+    /// <param name="keys">Before the entry.</param>
+    /// <param name="logged">Null unless it is a request of the v3 API.</param>
+    /// <param name="isKnown">False if the member was killed before it could report how the entry ended.</param>
+    public void Add(KeySpace keys, InternalRaftRequest? logged, EtcdError? error, bool isKnown = true)
+    {
+        _states.Add(logged is not null && RequestOf(logged) is { } request
+            ? Execute(new Moment(keys, Newest), logged.Header?.Username ?? "", request, error, isKnown)
+            : Newest);
+        _doubts.ForEach(static judge => judge());
+        _doubts.Clear();
+    }
+
+    /// <summary>Notes what a member knows when a call reaches it.</summary>
+    public OpenCall Begin(SimMember machine, Login who) =>
+        new(machine, who, machine.Ports!.ApiOptions!.AdmitsLegacyClients, (int)machine.Running!.AppliedIndex, (int)world.States.PublishedIndex, Tokens.Begin(machine, who));
+
+    /// <returns>The token's credentials if the call was a login.</returns>
+    public Login? End(OpenCall call, IMessage request, IMessage? response, EtcdError? error)
+    {
+        Login who = call.Who with { Alive = call.Use.End(isAccepted: error is null && UsesTheToken(call, request)) };
+        if (!world.Plan.ChangesUsers)
+            return null;
+        // Each member judges tokens by itself, and these two errors tell a client to log in again.
+        EtcdError? denial = AccessJudge.FindDenial(error?.Message);
+        bool isLocal = AccessJudge.IsCheckedLocally(request) || denial == EtcdError.AuthOldRevision || denial == EtcdError.InvalidAuthToken;
+        bool isOpen = call.AdmitsLegacyClients && AccessJudge.IsOpenToLegacyClients(request) && error != EtcdError.PermissionDenied;
+        int first = isLocal ? call.Applied : call.Published;
+        Check(call, first, during => AccessJudge.JudgeCall(during, isOpen ? Login.Root : who, request, response, error));
+        if ((request, response) is not (AuthenticateRequest login, AuthenticateResponse { Token: var token }))
+            return null;
+        Access[] issuedIn = [.. _states.Skip(first).Distinct().Where(state => state.Execute(login)!.Error is null)];
+        Tokens.Issued(token, call.Use);
+        return new Login(world.Plan.SignsTokens ? Proof.SignedToken : Proof.SimpleToken, login.Name, token, issuedIn);
+    }
+
+    /// <summary>For a response that the member sends on a watch's stream.</summary>
+    public void Watched(OpenCall call, WatchCreateRequest watch, WatchResponse response)
+    {
+        Login who = call.Who with { Alive = call.Use.Judge() };
+        Check(call, call.Applied, since => AccessJudge.JudgeWatch(since, who, watch, response));
+    }
+
+    private Access Execute(Moment before, string user, IMessage request, EtcdError? error, bool isKnown)
+    {
+        string? wrong = AccessJudge.JudgeEntry(before, user, request, error);
+        AccessResult? expected = wrong is null && error is null ? before.Access.Execute(request) : null;
+        if (expected?.Error is { } missed)
+            wrong = $"{request.Descriptor.Name} {request} should end with \"{missed.Message}\"";
+        if (wrong is not null && isKnown)
+            world.Findings.Add("rights: wrong entry", wrong);
+        return expected?.After ?? before.Access;
+    }
+
+    private void Check(OpenCall call, int first, Func<Moment[], string?> judge)
+    {
+        string? Judge() => During(first) is [_, ..] during ? judge(during) : null;
+
+        void Report()
+        {
+            if (Judge() is { } wrong)
+                world.Findings.Add("rights: wrong response", $"{call.Machine.Name}, at index {call.Applied} of {call.Published}: {wrong}");
+        }
+
+        // A member that is preempted in an entry has shown its effect, which the model gets when that entry ends.
+        if (!world.Plan.Preempts)
+            Report();
+        else if (Judge() is not null)
+            _doubts.Add(Report);
+    }
+
+    private bool UsesTheToken(OpenCall call, IMessage request) =>
+        _states.Skip(call.Applied).All(static state => state.IsOn) && !AccessJudge.IsOpenToLegacyClients(request)
+        && Need.Of(request, KeySpace.Empty).Any(static need => need is not Need.Keys { Interval.IsEmpty: true });
+
+    private Moment[] During(int first)
+    {
+        IReadOnlyList<KeySpace> keys = world.States.Model;
+        return [.. Enumerable.Range(first, Math.Max(keys.Count - first, 0)).Select(index => new Moment(keys[index], _states[index]))];
+    }
+
+    /// <returns>Null for what only members propose, and for logins. Passwords are in clear text.</returns>
+    private static IMessage? RequestOf(InternalRaftRequest logged) => logged switch
+    {
+        { AuthUserAdd: { } add } => new AuthUserAddRequest(add) { Password = PasswordOf(add.Password, add.HashedPassword) },
+        { AuthUserChangePassword: { } change } =>
+            new AuthUserChangePasswordRequest(change) { Password = PasswordOf(change.Password, change.HashedPassword) },
+        _ => logged.Put ?? logged.DeleteRange ?? logged.Txn ?? logged.LeaseRevoke ?? logged.AuthEnable ?? logged.AuthDisable
+            ?? logged.AuthUserDelete ?? logged.AuthUserGet ?? logged.AuthUserGrantRole ?? logged.AuthUserRevokeRole ?? logged.AuthUserList
+            ?? logged.AuthRoleList ?? logged.AuthRoleAdd ?? logged.AuthRoleDelete ?? logged.AuthRoleGet ?? logged.AuthRoleGrantPermission
+            ?? (IMessage?)logged.AuthRoleRevokePermission,
+    };
+
+    /// <summary>The log has only a hash, so the few passwords that clients use are tried.</summary>
+    private static string PasswordOf(string plain, string hash) => hash.Length == 0 ? plain
+        : Array.Find(RandomRights.Passwords, password => BCrypt.Net.BCrypt.Verify(password, Encoding.ASCII.GetString(Convert.FromBase64String(hash))))
+            ?? "none that a client has sent";
+}
+
+/// <param name="Applied">The member's own index when the call reached it.</param>
+/// <param name="Published">The cluster's index at that time.</param>
+internal sealed record OpenCall(SimMember Machine, Login Who, bool AdmitsLegacyClients, int Applied, int Published, TokenUse Use);

@@ -1,0 +1,46 @@
+namespace Etcd.Simulation.Runs;
+
+/// <summary>A case in which a check would fail, or cannot decide, and the run passes all the same. There are no others. An excuse for
+/// liveness never skips a check of safety.</summary>
+/// <param name="Condition">When it applies, and why that is no bug.</param>
+/// <param name="CapPercent">A batch fails if more of its seeds use it.</param>
+internal sealed record Excuse(string Name, string Condition, int CapPercent)
+{
+    public static Excuse StrandedLastVoter { get; } = new(
+        "stranded last voter",
+        "Liveness. The leader of two voters has removed itself, and the other has missed that commit (docs/formats/peer.md#removed-members)",
+        CapPercent: 2);
+
+    public static Excuse OrphanedTimeline { get; } = new(
+        "orphaned timeline",
+        "Liveness. No member's disk names the archive's timeline, and all say so (docs/adr/0043-the-archive-is-one-chain.md)",
+        CapPercent: 2);
+
+    public static Excuse QuorumChanged { get; } = new(
+        "quorum changed", "Liveness. A change of members that was under way has left the healed members in a minority", CapPercent: 3);
+
+    public static Excuse UndecidedHistory { get; } = new(
+        "undecided history", "The search for a linearizable order gave up. The model has still judged each response", CapPercent: 2);
+
+    public static Excuse RepeatedRequestId { get; } = new(
+        "repeated request id", "Two entries are equal, and their member has started twice at one time of day, as a clock was set back",
+        CapPercent: 2);
+
+    public static Excuse HalfAppliedLease { get; } = new(
+        "half-applied lease", "A list of leases, or of a lease's keys, shows half of an entry, as in Go. Needs preemption or damage",
+        CapPercent: 2);
+
+    public static Excuse ForgottenCheckpoint { get; } = new(
+        "forgotten checkpoint", "Members differ only in checkpoints of leases, which are not stored before cluster version 3.6",
+        CapPercent: 30);
+
+    public static Excuse RebuiltWithoutModel { get; } = new(
+        "rebuilt without a model", "A rebuilt cluster's log does not begin with an empty store, so only its members are compared",
+        CapPercent: 25);
+
+    public static IReadOnlyList<Excuse> All { get; } =
+    [
+        StrandedLastVoter, OrphanedTimeline, QuorumChanged, UndecidedHistory, RepeatedRequestId, HalfAppliedLease, ForgottenCheckpoint,
+        RebuiltWithoutModel,
+    ];
+}

@@ -147,7 +147,8 @@ public sealed class TlsPolicy : IDisposable
     public void Secure(ListenOptions listener, ListenerKind kind, bool acceptsClearText = false)
     {
         IHandshake handshake = _handshake ?? throw new InvalidOperationException($"{Settings.Flag("cert-file")} is not given");
-        RemoteAddressCheck? remoteAddress = kind == ListenerKind.Client || Settings.SkipsClientSanVerification ? null : new RemoteAddressCheck(_lookup);
+        RemoteAddressCheck? remoteAddress =
+            kind == ListenerKind.Client || Settings.SkipsClientSanVerification ? null : new RemoteAddressCheck(_lookup, kind);
         listener.Use(next =>
             new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock)
             {

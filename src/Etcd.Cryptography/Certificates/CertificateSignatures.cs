@@ -55,7 +55,7 @@ public static class CertificateSignatures
         HashAlgorithmName? hash = algorithm == Pss ? PssHash(fields) : HashOf(algorithm);
         string? wanted = OpenSslAlgorithm.Find(algorithm)?.Oid
             ?? (hash is null ? null : algorithm.StartsWith("1.2.840.10045.", StringComparison.Ordinal) ? EcKey : RsaKey);
-        if (wanted is null || GoNames(keyKind) is not { } given)
+        if (wanted is null || (hash is null && fields.HasData) || GoNames(keyKind) is not { } given)
             return Unsupported;
         if (wanted != keyKind)
             return $"x509: signature algorithm specifies an {GoNames(wanted)!.Value.Word} public key, but have public key of type {given.Type}";
@@ -101,15 +101,26 @@ public static class CertificateSignatures
         _ => null,
     };
 
-    /// <summary>The parameters of RSASSA-PSS begin with the hash (RFC 4055 §3.1).</summary>
+    /// <summary>Reads the parameters of PSS (RFC 4055 §3.1). Go takes only a mask of the same hash, and a salt of its length.</summary>
     private static HashAlgorithmName? PssHash(AsnReader identifier)
     {
-        var hashTag = new Asn1Tag(TagClass.ContextSpecific, 0, isConstructed: true);
-        AsnReader parameters = identifier.ReadSequence();
-        HashAlgorithmName? hash = parameters.HasData && parameters.PeekTag().HasSameClassAndValue(hashTag)
-            ? HashOf(parameters.ReadSequence(hashTag).ReadSequence().ReadObjectIdentifier())
-            : null;
-        return hash == HashAlgorithmName.SHA1 ? null : hash;
+        const string Mgf1 = "1.2.840.113549.1.1.8";
+        try
+        {
+            AsnReader parameters = identifier.ReadSequence();
+            string hash = Field(0).ReadSequence().ReadObjectIdentifier();
+            AsnReader mask = Field(1).ReadSequence();
+            bool isUsual = mask.ReadObjectIdentifier() == Mgf1 && mask.ReadSequence().ReadObjectIdentifier() == hash
+                && Field(2).TryReadInt32(out int salt) && HashOf(hash)?.Name == $"SHA{8L * salt}"
+                && (!parameters.HasData || Field(3).ReadInteger().IsOne);
+            return isUsual ? HashOf(hash) : null;
+
+            AsnReader Field(int number) => parameters.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, number));
+        }
+        catch (AsnContentException)
+        {
+            return null; // A field that is left out stands for SHA-1.
+        }
     }
 
     private static string? CheckRsa(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, HashAlgorithmName hash, bool isPss)

@@ -135,7 +135,7 @@ public sealed class GrpcProxyServer : IRunningServer
             EndPoint place =
                 ListenAddress.IsUnix(url) ? ListenAddress.Of(url) : await GrpcProxyRules.ListenAddressAsync(ListenAddress.Print(url));
             _host.Listen(place, new ListenerRole(ServesGrpc: false, _proxy.HandleAsync) { IsForMonitoring = true },
-                TransportPolicies.IsSecure(url) ? secure : null);
+                TransportPolicies.IsSecure(url) ? listener => _tls.Clients.Secure(listener, ListenerKind.Metrics) : null);
             _log.Info("gRPC proxy listening for metrics", ("address", EndpointUrls.Print(url)));
         }
         try

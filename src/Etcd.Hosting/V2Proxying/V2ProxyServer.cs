@@ -90,7 +90,7 @@ internal sealed class V2ProxyServer : IRunningServer
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);
             bool isMixed = isSecure && !address.All(TransportPolicies.IsSecure);
-            _front.Listen(address.Key, isSecure ? listener => tls.Secure(listener, ListenerKind.Client, acceptsClearText: isMixed) : null);
+            _front.Listen(address.Key, isSecure ? listener => tls.Secure(listener, ListenerKind.V2Proxy, isMixed) : null);
         }
         await _front.StartAsync(cancellationToken);
         foreach (Uri url in options.ListenClientUrls)

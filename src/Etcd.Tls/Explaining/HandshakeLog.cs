@@ -27,7 +27,7 @@ internal sealed class HandshakeLog(Logger log, TimeProvider clock)
             return;
         string where = kind switch
         {
-            ListenerKind.Client => "rejected connection on client endpoint",
+            ListenerKind.Client or ListenerKind.V2Proxy => "rejected connection on client endpoint",
             ListenerKind.Peer => "rejected connection on peer endpoint",
             _ => "rejected connection",
         };

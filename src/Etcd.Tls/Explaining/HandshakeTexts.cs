@@ -9,7 +9,8 @@ namespace Etcd.Tls.Explaining;
 internal static class HandshakeTexts
 {
     public static TlsRefusal NotTls(ListenerKind kind) => new(
-        TlsRule.NotTls, "tls: first record does not look like a TLS handshake", $"--listen-{kind.ToString().ToLowerInvariant()}-urls",
+        TlsRule.NotTls, "tls: first record does not look like a TLS handshake",
+        $"--listen-{(kind == ListenerKind.V2Proxy ? "client" : kind.ToString().ToLowerInvariant())}-urls",
         "the caller speaks plain HTTP to an https:// address: let it use https://, or add an http:// URL to the flag"
         + (kind == ListenerKind.Peer ? ". Members call the peer URL in the member list, which `etcdctl member update` changes" : ""));
 

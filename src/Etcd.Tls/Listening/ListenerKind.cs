@@ -10,4 +10,7 @@ public enum ListenerKind
 
     /// <summary>As <see cref="Peer"/>.</summary>
     Metrics,
+
+    /// <summary>Compat: Go's v2 proxy checks the addresses of its clients as <see cref="Peer"/> does.</summary>
+    V2Proxy,
 }

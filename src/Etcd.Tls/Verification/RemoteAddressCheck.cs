@@ -8,7 +8,7 @@ namespace Etcd.Tls.Verification;
 
 /// <summary>Whether a peer connects from an address or name in its certificate (docs/formats/peer.md#addresses-in-certificates).</summary>
 /// <remarks>A stolen peer certificate is of no use from another machine. One without addresses and names is accepted.</remarks>
-internal sealed class RemoteAddressCheck(INameLookup lookup)
+internal sealed class RemoteAddressCheck(INameLookup lookup, ListenerKind kind = ListenerKind.Peer)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
@@ -32,9 +32,10 @@ internal sealed class RemoteAddressCheck(INameLookup lookup)
         return isFound ? null : Refuse($"tls: \"{address}\" does not match any of DNSNames [{quoted}]{problem}", certificate, address);
     }
 
-    private static TlsRefusal Refuse(string error, X509Certificate2 certificate, IPAddress address) => new(
-        TlsRule.RemoteAddress, error, "--peer-skip-client-san-verification",
-        $"issue that member's certificate with {address} among its alternative names, or with a name whose DNS entry is {address}", certificate);
+    private TlsRefusal Refuse(string error, X509Certificate2 certificate, IPAddress address) => new(
+        TlsRule.RemoteAddress, error, kind == ListenerKind.Peer ? "--peer-skip-client-san-verification" : "",
+        $"issue that {(kind == ListenerKind.Peer ? "member" : "client")}'s certificate with {address} among its alternative names, "
+        + $"or with a name whose DNS entry is {address}", certificate);
 
     private async ValueTask<bool> HasReverseNameAsync(IPAddress address, IReadOnlyList<string> allowed, CancellationToken cancellationToken)
     {

@@ -9,6 +9,13 @@ public sealed class CertificateTests
 {
     private const int RolesAtOnce = 4;
 
+    /// <summary>Callers that we have admitted and Go has not, and that few seeds draw.</summary>
+    private static readonly string[] s_onceAdmitted =
+    [
+        "leaf names: another address", "root key: Ed25519; leaf signature: NULL added or left out", "leaf key: Ed448", "leaf key: RsaPss",
+        "chain depth: one intermediate; use again: with the leaf alone", "chain extra: the root; crl lists: what is trusted",
+    ];
+
     [Fact]
     public void SetUps_InEveryRole_AreJudgedAsByGo()
     {
@@ -49,8 +56,9 @@ public sealed class CertificateTests
         int[] seeds =
             [.. (Variable("SEEDS") ?? (Tier.IsLong ? "1-2000" : "1-200")).Split('-').Select(static one => int.Parse(one, provider: null))];
         // Roles with the same stride take different seeds.
-        return Enumerable.Range(seeds[0], seeds[^1] - seeds[0] + 1)
+        IEnumerable<SetUp> drawn = Enumerable.Range(seeds[0], seeds[^1] - seeds[0] + 1)
             .Where(seed => seeds.Length == 1 || (seed + role.Name.Length) % role.Stride == 0).Select(SetUp.FromSeed);
+        return role is ListenerRole ? drawn.Concat(s_onceAdmitted.Select(SetUp.Parse)) : drawn;
     }
 
     private static string? Variable(string name) =>

@@ -23,6 +23,8 @@ internal static class ListedDifferences
             && o.SetUp.Variations.Any(static one => one.SpoilsCertificate)),
         ("bytes after a certificate", static o =>
             !o.Go.Works && o.SetUp.Has("blocks: bytes after the last", "ca file blocks: OpenSSL's trust")),
+        ("or after an RSA key", static o => !o.Go.Works && o.SetUp.Has("key file blocks: bytes after the key")),
+        ("an own RSA key below 1024 bits", static o => o.Role is StartRole or ReloadRole && !o.Go.Works && o.SetUp.Has("leaf key: Rsa512")),
         ("a CA file also has a key", static o => !o.Go.Works && o.SetUp.Has("ca file blocks: the key", "ca file blocks: DH parameters")),
         ("indented PEM", static o => o.Role is EtcdctlRole or EtcdctlV2Role && !o.Go.Works
             && o.SetUp.Has("text: indented", "text: spaces for line breaks", "text: no line break between blocks")),
@@ -34,6 +36,7 @@ internal static class ListedDifferences
     private static readonly (Version Since, Func<Outcome, bool> Covers)[] s_changedInGo =
     [
         (new(1, 25), static o => o.SetUp.Has("basic constraints: path length -1", "Latin-1 in a T61String", "UTF-8 in a T61String")),
+        (new(1, 25), static o => o.SetUp.Has("BMPString with surrogates")),
         (new(1, 26), static o => o.SetUp.Has("names: a wildcard", "names: wildcards") && o.SetUp.Has("name constraints: not one host")),
     ];
 

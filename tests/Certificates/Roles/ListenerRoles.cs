@@ -97,7 +97,7 @@ internal sealed record PeerListenerRole() : ListenerRole("peer listener")
     }
 }
 
-internal sealed record GrpcProxyListenerRole() : ListenerRole("gRPC proxy listener")
+internal record GrpcProxyListenerRole(string Name = "gRPC proxy listener") : ListenerRole(Name)
 {
     protected override void Start(Stage stage, Plan plan)
     {
@@ -107,13 +107,22 @@ internal sealed record GrpcProxyListenerRole() : ListenerRole("gRPC proxy listen
         stage.Start("etcd", [
             "grpc-proxy", "start", $"--endpoints=127.0.0.1:{stage.ClientPort}", $"--listen-addr=127.0.0.1:{stage.ProxyPort}",
             $"--advertise-client-url=127.0.0.1:{stage.ProxyPort}", $"--cert-file={stage.Cert}", $"--key-file={stage.Key}",
-            $"--trusted-ca-file={stage.Ca}", $"--client-crl-file={stage.Crl}"]);
+            $"--trusted-ca-file={stage.Ca}", $"--client-crl-file={stage.Crl}", $"--metrics-addr=https://127.0.0.1:{stage.MetricsPort}"]);
     }
 
     protected override string[] Call(Stage stage, Material material, IReadOnlyList<Issued> shown)
     {
         using TlsProbe probe = TlsProbe.Dial(stage.ProxyPort, material, shown, speaksHttp2: true);
         return GrpcCalls.Send(probe, "") is null ? [] : ["admits"];
+    }
+}
+
+internal sealed record ProxyMetricsRole() : GrpcProxyListenerRole("gRPC proxy metrics")
+{
+    protected override string[] Call(Stage stage, Material material, IReadOnlyList<Issued> shown)
+    {
+        using TlsProbe probe = TlsProbe.Dial(stage.MetricsPort, material, shown);
+        return Responds(probe) ? ["admits"] : [];
     }
 }
 

@@ -18,7 +18,8 @@ internal abstract record Role(string Name, int Stride)
     [
         new ClientRole(), new PeerListenerRole(), new GrpcProxyListenerRole(), new V2ProxyListenerRole(), new ReloadRole(),
         new PeerDiallerRole(),
-        new StartRole(), new EtcdctlRole(), new EtcdctlV2Role(), new GrpcProxyDiallerRole(), new V2ProxyDiallerRole(),
+        new ProxyMetricsRole(), new StartRole(), new EtcdctlRole(), new EtcdctlV2Role(), new GrpcProxyDiallerRole(),
+        new V2ProxyDiallerRole(),
     ];
 
     /// <summary>The certificate of a program whose own certificate is not under test.</summary>
@@ -32,8 +33,13 @@ internal abstract record Role(string Name, int Stride)
     public virtual bool IsPlayedBy(Maker maker) => true;
 
     /// <summary>Leaves out what the role cannot take.</summary>
-    public virtual SetUp Adapt(SetUp setUp) =>
-        IsShared ? setUp.Without(one => one.SpoilsServer || (one.SpoilsCertificate && setUp.Has("trust: "))) : setUp;
+    public virtual SetUp Adapt(SetUp setUp)
+    {
+        // Go announces which signatures it verifies. The probe then withholds a leaf with another, although a trusted leaf needs none.
+        if (setUp.Has("trust: only the leaf", "trust: the self-signed leaf"))
+            setUp = setUp.Without(static one => one.Choice is "SHA-224" or "MD5" or "Ed448" or "RsaPss");
+        return IsShared ? setUp.Without(one => one.SpoilsServer || (one.SpoilsCertificate && setUp.Has("trust: "))) : setUp;
+    }
 
     /// <summary>The flags that depend on the set-up. Set-ups share a process only if these are equal.</summary>
     public virtual string FlagsOf(Plan plan) => "";

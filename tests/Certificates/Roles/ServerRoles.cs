@@ -27,13 +27,13 @@ internal sealed record StartRole() : Role("start", 25)
     protected override void Start(Stage stage, Plan plan) => stage.Start("etcd", [
         .. stage.MemberFlags, .. stage.ClientUrls("https"), $"--cert-file={stage.Cert}", $"--key-file={stage.Key}", "--client-cert-auth",
         $"--trusted-ca-file={stage.Ca}", $"--client-crl-file={stage.Crl}", $"--tls-max-version={(plan.IsTls12 ? "TLS1.2" : "TLS1.3")}",
-        $"--listen-metrics-urls=http://127.0.0.1:{stage.ProxyPort}"]);
+        $"--listen-metrics-urls=http://127.0.0.1:{stage.MetricsPort}"]);
 
     protected override Verdict Judge(Stage stage, Material material)
     {
         // Go binds its ports before it has read all files.
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        if (!stage.WaitFor(() => Stage.IsListening(stage.ProxyPort) && IsHealthy(http, stage.ProxyPort)))
+        if (!stage.WaitFor(() => Stage.IsListening(stage.MetricsPort) && IsHealthy(http, stage.MetricsPort)))
             return Verdict.NoStart;
         string? chain = null;
         bool admits = false;

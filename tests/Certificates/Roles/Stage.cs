@@ -21,8 +21,9 @@ internal sealed class Stage(Maker maker) : IDisposable
 
     public int PeerPort { get; } = Ports.Next();
 
-    /// <summary>A third port, for a proxy or for metrics.</summary>
     public int ProxyPort { get; } = Ports.Next();
+
+    public int MetricsPort { get; } = Ports.Next();
 
     /// <summary>Where the program dials the probe.</summary>
     public int ProbePort => ((IPEndPoint)_listener.LocalEndPoint!).Port;

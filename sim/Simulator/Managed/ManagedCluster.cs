@@ -34,6 +34,7 @@ internal sealed class ManagedCluster
     private readonly SimRandom _chance;
     private readonly SimProcess _process;
     private readonly TimeSpan _lifetime;
+    private readonly TestCompany _company;
     private readonly List<SimMember> _machines = [];
     private readonly List<CertifiedClient> _clients = [];
     private readonly Dictionary<string, string> _admitted = [];
@@ -45,6 +46,7 @@ internal sealed class ManagedCluster
         (_world, _chance, _process) = (world, SimRandom.For(world.Plan.Seed, "managed"), world.NewClientProcess("root"));
         // A clock that jumps makes short certificates expire, which would keep too many seeds from getting far.
         _lifetime = _chance.Chance(6000) ? TimeSpan.FromSeconds(_chance.Between(30, 60)) : TimeSpan.FromHours(1);
+        _company = world.Former?.Managed!._company ?? new TestCompany(world.Began);
         Handshakes = new Handshakes(world);
         world.Network.Connects = Handshakes.Connects;
     }
@@ -211,13 +213,12 @@ internal sealed class ManagedCluster
     /// <summary>The last one may begin just before the faults end.</summary>
     private async Task RotateAsync()
     {
-        var company = new TestCompany(_world.Began);
         var signing = SimRandom.For(_world.Plan.Seed, "company");
         var changing = SimRandom.For(_world.Plan.Seed, "key types");
         do
         {
             await _world.PauseAsync(_process, _chance.Between(s_pause, s_pause * 20));
-            CompanyRounds? signer = signing.Chance(4000) ? new(company, _world.Began) : null;
+            CompanyRounds? signer = signing.Chance(4000) ? new(_company, _world.Began) : null;
             // Any type but the default makes the members replace their keys, as ML-DSA does.
             CaChange? change = signer is null && changing.Chance(5000)
                 ? new() { PeersOnly = changing.Chance(7000), KeyType = changing.Pick(s_keyTypes) }

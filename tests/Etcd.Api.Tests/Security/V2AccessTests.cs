@@ -136,6 +136,13 @@ public sealed class V2AccessTests
     }
 
     [Fact]
+    public async Task V3Compaction_AtAMemberThatLags_IsRejected()
+    {
+        await using ApiServer server = await StartLaggingAsync();
+        await server.Client.AssertRefusedAsync(EtcdError.UserEmpty, "/etcdserverpb.KV/Compact", new CompactionRequest { Revision = 1 });
+    }
+
+    [Fact]
     public async Task V3MemberAdd_AtAMemberThatLags_IsRejected()
     {
         await using ApiServer server = await StartLaggingAsync();
@@ -170,9 +177,11 @@ public sealed class V2AccessTests
     /// <summary>A member that applies the entry which enables authentication only when it catches up.</summary>
     private static async Task<ApiServer> StartLaggingAsync()
     {
-        ApiServer server = await ApiServer.StartAsync(through: static member =>
-            InterceptedMember.Wrap(member, nameof(IMember.ReadBarrierAsync), static real => new ValueTask(EnableAsync(real))));
+        bool hasRoot = false;
+        ApiServer server = await ApiServer.StartAsync(through: member =>
+            InterceptedMember.Wrap(member, nameof(IMember.ReadBarrierAsync), real => hasRoot ? new ValueTask(EnableAsync(real)) : default));
         await AddRootAsync(server);
+        hasRoot = true;
         return server;
     }
 

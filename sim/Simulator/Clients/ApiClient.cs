@@ -81,10 +81,10 @@ internal sealed class ApiClient(World world, string name)
 
     private ClientConnection ConnectionOf(Login who)
     {
-        string name = who.Token is null ? who.User : Access.Root;
-        return _connections.TryGetValue(name, out ClientConnection? known) ? known : _connections[name] = new ClientConnection
+        string user = who.Token is null ? who.User : Access.Root;
+        return _connections.TryGetValue(user, out ClientConnection? known) ? known : _connections[user] = new ClientConnection
         {
-            ClientCertificate = s_certificates.GetOrAdd(name, MakeCertificate),
+            ClientCertificate = s_certificates.GetOrAdd(user, MakeCertificate),
             CertificateNamesUser = true,
             Accountant = new MemoryAccountant(),
         };

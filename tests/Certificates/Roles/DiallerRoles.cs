@@ -35,6 +35,14 @@ internal sealed record PeerDiallerRole() : DiallerRole("peer dialler", 1)
     protected override void Start(Stage stage, Plan plan) => stage.Start("etcd", [
         .. stage.MemberFlags, .. stage.PeerUrls("https", $",b={UrlOfProbe(stage, plan)}"), $"--peer-cert-file={stage.Cert}",
         $"--peer-key-file={stage.Key}", $"--peer-trusted-ca-file={stage.Ca}"]);
+
+    /// <summary>A member that starts asks its peers for their members first. Go would exit if it found a bad file after that.</summary>
+    protected override bool IsReady(Stage stage)
+    {
+        using Socket? caller = stage.Accept();
+        using TlsProbe? probe = caller is null ? null : TlsProbe.Serve(caller, Plain);
+        return probe?.Read("GET /raft".Length).AsSpan().EndsWith("/raft"u8) == true;
+    }
 }
 
 internal sealed record EtcdctlRole() : DiallerRole("etcdctl", 12)

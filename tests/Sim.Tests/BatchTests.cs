@@ -1,6 +1,5 @@
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
-using Etcd.TestKit;
 
 namespace Etcd.Simulation.Tests;
 

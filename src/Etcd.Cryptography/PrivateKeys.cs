@@ -71,7 +71,8 @@ public static class PrivateKeys
 
     private static RSA ReadRsa(ReadOnlyMemory<byte> pkcs1)
     {
-        var rsa = RSA.Create();
+        // A certificate shares such a key. It would copy any other, which fails if there are more than two primes.
+        RSA rsa = SystemCryptography.Current.UsesOpenSsl ? new RSAOpenSsl() : RSA.Create();
         rsa.ImportRSAPrivateKey(pkcs1.Span, out _);
         return rsa;
     }

@@ -30,6 +30,7 @@ public sealed class KeyPairTests : IDisposable
     [InlineData(P256, "", TlsEngine.BestAvailable, "TLS1.3")]
     [InlineData(P256, "-addext keyUsage=keyAgreement", TlsEngine.BestAvailable, "TLS1.3")]
     [InlineData(P256, "-addext keyUsage=keyAgreement", TlsEngine.SslStream, "TLS1.3")]
+    [InlineData("rsa:2048 -pkeyopt rsa_keygen_primes:3", "", TlsEngine.BestAvailable, "TLS1.3")]
     [InlineData("rsa:2048", "-addext keyUsage=keyEncipherment", TlsEngine.BestAvailable, "TLS1.3")]
     public async Task AnyKeyAndUsage_WorksForEveryWayToDial(string key, string more, TlsEngine engine, string version)
     {
@@ -50,6 +51,45 @@ public sealed class KeyPairTests : IDisposable
         Append("leaf.pem", "renewed.pem");
 
         await AssertMutualAsync(Settings, engine);
+    }
+
+    [Fact]
+    public async Task UnneededCertificateWithMd5_IsSentAndIgnored()
+    {
+        IssueLeaf(P256);
+        Issue("old", "rsa:2048");
+        Issue("cross", P256, "old", "-md5");
+        Append("leaf.pem", "middle.pem");
+        Append("leaf.pem", "cross.pem");
+
+        await AssertMutualAsync(Settings, TlsEngine.BestAvailable);
+    }
+
+    [Theory]
+    [InlineData(P256, "-subj /CN=leaf/2.25.329800735698586629295641978511506172918=x")]
+    [InlineData("rsa:2048 -pkeyopt rsa_keygen_pubexp:4294967297", "")]
+    public void CertificateThatGoCannotUse_IsRejected(string key, string more)
+    {
+        File.WriteAllText(P("oids.cnf"), "oid_section=o\n[o]\nunit=2.25.329800735698586629295641978511506172918\n");
+        Issue("leaf", key, "root", $"-config oids.cnf {more}");
+
+        using TlsPolicy policy = TlsPolicy.Load(Settings, Logger.None, TimeProvider.System);
+
+        Assert.Matches("invalid attribute type|exponent too large", policy.CheckOwnCertificate()?.Error);
+    }
+
+    [Fact]
+    public void FileThatIsReplacedWithTheSameSizeAndDate_IsReadAgain()
+    {
+        IssueLeaf(P256);
+        using TlsPolicy policy = TlsPolicy.Load(Settings, Logger.None, TimeProvider.System);
+        object before = policy.FilesVersion;
+
+        File.Copy(P("root.pem"), P("next.pem"));
+        File.SetLastWriteTimeUtc(P("next.pem"), File.GetLastWriteTimeUtc(P("root.pem")));
+        File.Move(P("next.pem"), P("root.pem"), overwrite: true);
+
+        Assert.NotEqual(before, policy.FilesVersion);
     }
 
     /// <summary>.NET keeps OpenSSL's contexts by certificate. One that it kept must not hide a change of the chain.</summary>

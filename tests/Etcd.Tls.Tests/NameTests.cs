@@ -21,5 +21,19 @@ public sealed class NameTests
         Assert.True(DistinguishedNames.Read(name).Single().IsValid);
     }
 
+    [Theory]
+    [InlineData("localhost", true)]
+    [InlineData("m-1.example.", true)]
+    [InlineData("127.0.0.1", true)]
+    [InlineData("localhost\0.other.example", false)]
+    [InlineData("", false)]
+    [InlineData("127.1", false)]
+    [InlineData("2130706433", false)]
+    [InlineData("0x7f.1", false)]
+    [InlineData("[::ffff:127.0.0.1]", false)]
+    [InlineData("*.example", false)]
+    public void NameInAPeersCertificate_IsLookedUpOnlyIfGoWould(string name, bool expected) =>
+        Assert.Equal(expected, HostNames.CanBeLookedUp(name));
+
     private static byte[] Wrap(byte tag, byte[] content) => [tag, (byte)content.Length, .. content];
 }

@@ -11,6 +11,8 @@ namespace Etcd.Cryptography.Certificates;
 /// The framework's class finds damage only when a field is asked for, and keeps some fields to itself.</remarks>
 internal sealed class CertificateFields
 {
+    public const string LargeExponent = "crypto/rsa: public exponent too large";
+
     private const int MostRsaBits = 8192;
 
     private static readonly Asn1Tag s_version = new(TagClass.ContextSpecific, 0, isConstructed: true);
@@ -89,14 +91,12 @@ internal sealed class CertificateFields
         }
     }
 
-    /// <summary>Reads an object identifier. Go takes no number above 31 bits, which excludes those made from a UUID.</summary>
-    public static string ReadType(AsnReader reader)
-    {
-        string type = reader.ReadObjectIdentifier();
-        return Array.TrueForAll(type.Split('.'), static number => int.TryParse(number, provider: null, out _))
-            ? type
-            : throw RefusedCertificateException.Malformed($"malformed OID \"{type}\"");
-    }
+    /// <summary>Go takes no number above 31 bits in an object identifier, which excludes those made from a UUID.</summary>
+    public static bool IsReadableType(string type) => Array.TrueForAll(type.Split('.'), static number => int.TryParse(number, provider: null, out _));
+
+    public static string ReadType(AsnReader reader) => reader.ReadObjectIdentifier() is var type && IsReadableType(type)
+        ? type
+        : throw RefusedCertificateException.Malformed($"malformed OID \"{type}\"");
 
     private static int ReadVersion(AsnReader tbs)
     {
@@ -117,10 +117,11 @@ internal sealed class CertificateFields
         {
             if (!algorithm.HasData || algorithm.PeekTag() != Asn1Tag.Null)
                 throw RefusedCertificateException.Malformed("RSA key missing NULL parameters");
-            long bits = new AsnReader(key, AsnEncodingRules.DER).ReadSequence().ReadInteger().GetBitLength();
-            return bits is < CertificateSignatures.FewestRsaBits or > MostRsaBits
-                ? $"tls: an RSA key of {bits} bits is not supported"
-                : null;
+            AsnReader numbers = new AsnReader(key, AsnEncodingRules.DER).ReadSequence();
+            long bits = numbers.ReadInteger().GetBitLength();
+            return bits is < CertificateSignatures.FewestRsaBits or > MostRsaBits ? $"tls: an RSA key of {bits} bits is not supported"
+                : numbers.TryReadInt32(out _) ? null
+                : LargeExponent;
         }
         if (kind != CertificateSignatures.EcKey)
             return OpenSslAlgorithm.Find(kind) is null ? $"tls: certificate contains an unsupported public key of type {kind}" : null;

@@ -36,6 +36,8 @@ public static class CertificateSignatures
         bool maySign = authority.Extensions.IsAuthority ?? authority.Version < 3;
         if (!maySign || !authority.Extensions.AllowsSigning)
             return "x509: invalid signature: parent certificate cannot sign this kind of certificate";
+        if (authority.KeyProblem == CertificateFields.LargeExponent)
+            return authority.KeyProblem;
         if (Insecure(Open(certificate.SignatureAlgorithm).ReadObjectIdentifier()) is { } insecure)
             return "x509: cannot verify signature: insecure algorithm " + insecure;
         try

@@ -70,7 +70,10 @@ public static class DistinguishedNames
     /// <exception cref="RefusedCertificateException">A part is not text of the kind that it claims to be.</exception>
     internal static void Check(ReadOnlyMemory<byte> name)
     {
-        if (!Read(name).All(static part => part.IsValid))
+        IReadOnlyList<NamePart> parts = Read(name);
+        if (!parts.All(static part => CertificateFields.IsReadableType(part.Type)))
+            throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute type");
+        if (!parts.All(static part => part.IsValid))
             throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute value");
     }
 

@@ -38,7 +38,7 @@ public sealed class KeyPair
     /// <summary>Set if a later certificate of the file is damaged, and is left out. Go reads only the first when it starts.</summary>
     public UnusableFileException? Damage { get; private init; }
 
-    /// <summary>PKCS#8, in the clear.</summary>
+    /// <summary>PKCS#8 or PKCS#1, in the clear.</summary>
     public ReadOnlySpan<byte> KeyDer => _keyDer;
 
     /// <summary>For the framework's TLS.</summary>
@@ -76,7 +76,7 @@ public sealed class KeyPair
     internal static KeyPair Read(PemFile certificateFile, PemFile keyFile, KeyProtection protection, TlsKeys keys)
     {
         List<X509Certificate2> chain = [.. ReadChain(certificateFile, keyFile, out UnusableFileException? damage)];
-        using AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection);
+        using AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection, out byte[] der);
         if (!PrivateKeys.Matches(key, chain[0].PublicKey))
         {
             throw keyFile.Reject(
@@ -86,7 +86,8 @@ public sealed class KeyPair
                 $"is not the key of {certificateFile.Path} (subject {DistinguishedNames.Format(chain[0].SubjectName.RawData)}): name the key "
                 + "that was made together with that certificate, or issue the certificate again for this key");
         }
-        return new KeyPair(chain, key.ExportPkcs8PrivateKey(), keyFile, keys) { Damage = damage };
+        // .NET cannot write an RSA key that has more than two primes.
+        return new KeyPair(chain, key is RSA ? der : key.ExportPkcs8PrivateKey(), keyFile, keys) { Damage = damage };
     }
 
     private static PemItem[] FindCertificates(PemFile file, PemFile keyFile)
@@ -105,7 +106,7 @@ public sealed class KeyPair
         };
     }
 
-    private static AsymmetricAlgorithm ReadKey(PemFile file, PemFile certificateFile, KeyProtection protection)
+    private static AsymmetricAlgorithm ReadKey(PemFile file, PemFile certificateFile, KeyProtection protection, out byte[] der)
     {
         IReadOnlyList<PemItem> blocks;
         try
@@ -128,7 +129,7 @@ public sealed class KeyPair
         });
         try
         {
-            return PrivateKeys.Read(block.Bytes);
+            return PrivateKeys.Read(der = block.Bytes);
         }
         catch (CryptographicException unreadable)
         {

@@ -18,7 +18,6 @@ public sealed class NameConstraints
     private static readonly Asn1Tag s_excluded = new(TagClass.ContextSpecific, 1, isConstructed: true);
 
     private readonly List<AlternativeName> _permitted = [], _excluded = [];
-    private bool _limitsSubjects;
 
     private NameConstraints()
     {
@@ -27,16 +26,28 @@ public sealed class NameConstraints
     /// <summary>It also constrains names of a kind that Go does not look at.</summary>
     internal bool HasUnknownKind { get; private set; }
 
-    /// <summary>Whether a CA permits only certain subjects. Go's clients cannot check that, and others do.</summary>
-    public static bool LimitSubjects(X509Certificate2 ca)
+    /// <summary>It permits only certain subjects. Go's clients cannot check that, and others do.</summary>
+    public bool LimitsSubjects { get; private set; }
+
+    /// <summary>A constraint has a minimum or a maximum, which Go ignores and others reject.</summary>
+    public bool HasDistance { get; private set; }
+
+    /// <summary>A network is all of IPv6, or has bits outside its mask. Java fails on both.</summary>
+    public bool HasIrregularNetwork => _permitted.Concat(_excluded).Any(static constraint =>
+        constraint is { Kind: AlternativeName.Address, Value: var network } && network.ToArray() is var bytes
+        && ((bytes.Length == 32 && !bytes.AsSpan(16).ContainsAnyExcept((byte)0))
+            || bytes[..(bytes.Length / 2)].Where((part, at) => (part & ~bytes[(bytes.Length / 2) + at]) != 0).Any()));
+
+    /// <returns>Null if a CA has none, or ones that the verifier rejects.</returns>
+    public static NameConstraints? Of(X509Certificate2 ca)
     {
         try
         {
-            return ca.Extensions[Oid] is { } own && Read(new AsnReader(own.RawData, AsnEncodingRules.DER).ReadSequence())._limitsSubjects;
+            return ca.Extensions[Oid] is { } own ? Read(new AsnReader(own.RawData, AsnEncodingRules.DER).ReadSequence()) : null;
         }
         catch (Exception malformed) when (malformed is AsnContentException or RefusedCertificateException)
         {
-            return false; // The verifier rejects it.
+            return null;
         }
     }
 
@@ -87,7 +98,8 @@ public sealed class NameConstraints
             AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
             var constraint = new AlternativeName(kind, encoded.Slice(offset, length));
             // An empty subject permits all.
-            _limitsSubjects |= kind == AlternativeName.Subject && list == _permitted && constraint.Value.Span is not [_, 0];
+            LimitsSubjects |= kind == AlternativeName.Subject && list == _permitted && constraint.Value.Span is not [_, 0];
+            HasDistance |= tree.HasData;
             if (Word(kind) is null)
                 HasUnknownKind = true;
             else if (!IsWellFormed(constraint))

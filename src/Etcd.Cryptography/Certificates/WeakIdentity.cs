@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with a SHA-1 signature or a short
+/// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with an old or unknown signature, or a short
 /// key, which under RHEL's policy FUTURE includes RSA 2048. Go shows it, and the other side decides.</summary>
 public static class WeakIdentity
 {
@@ -64,9 +64,20 @@ public static class WeakIdentity
     private static bool IsRefused(IEnumerable<X509Certificate2> shown) =>
         SystemCryptography.Current.UsesOpenSsl && (OpenSslLibrary.SecurityLevel > 3 || shown.Any(IsWeak));
 
-    private static bool IsWeak(X509Certificate2 certificate) =>
-        HasShortKey(certificate)
-        || certificate.SignatureAlgorithm.Value is "1.2.840.113549.1.1.5" or "1.3.14.3.2.29" or "1.2.840.10045.4.1";
+    /// <summary>OpenSSL also refuses a key or a signature that it does not know, so only the usual ones count as strong.</summary>
+    private static bool IsWeak(X509Certificate2 certificate) => !HasStrongKey(certificate) || !IsStrong(certificate.SignatureAlgorithm.Value);
+
+    /// <summary>RSA or ECDSA with SHA-256, SHA-384 or SHA-512, or what <see cref="OpenSslAlgorithm"/> has on this machine.</summary>
+    private static bool IsStrong(string? algorithm) => OpenSslAlgorithm.Find(algorithm)?.IsSupported ?? algorithm
+        is "1.2.840.113549.1.1.11" or "1.2.840.113549.1.1.12" or "1.2.840.113549.1.1.13"
+        or "1.2.840.10045.4.3.2" or "1.2.840.10045.4.3.3" or "1.2.840.10045.4.3.4";
+
+    private static bool HasStrongKey(X509Certificate2 certificate) => certificate.GetKeyAlgorithm() switch
+    {
+        RsaOid => !HasShortKey(certificate),
+        CertificateSignatures.EcKey => certificate.GetPublicKey().Length > 2 * 32,
+        var other => IsStrong(other),
+    };
 
     /// <summary>Reads only the length of an RSA modulus. This runs for each dial, and OpenSSL 3.0 is slow to load a key.</summary>
     private static bool HasShortKey(X509Certificate2 certificate)
@@ -75,7 +86,7 @@ public static class WeakIdentity
         {
             int leastBits = OpenSslLibrary.SecurityLevel < 3 ? 2048 : 3072;
             var key = new AsnReader(certificate.GetPublicKey(), AsnEncodingRules.BER);
-            return certificate.GetKeyAlgorithm() == RsaOid && key.ReadSequence().ReadInteger().GetBitLength() < leastBits;
+            return key.ReadSequence().ReadInteger().GetBitLength() < leastBits;
         }
         catch (AsnContentException)
         {

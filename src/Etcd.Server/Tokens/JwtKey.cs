@@ -74,8 +74,8 @@ internal sealed class JwtKey
 
     private static JwtKey Rsa(string method, RSASignaturePadding padding, byte[] publicPem, byte[] privatePem)
     {
-        RSA? privateKey = privatePem.Length == 0 ? null : Import(RSA.Create(), privatePem, "RSA private key");
-        RSA? publicKey = publicPem.Length == 0 ? null : ImportPublic(RSA.Create(), publicPem, static certificate => certificate.GetRSAPublicKey(), "RSA public key");
+        RSA? privateKey = privatePem.Length == 0 ? null : Import<RSA>(privatePem, "RSA private key");
+        RSA? publicKey = publicPem.Length == 0 ? null : ImportPublic(RSA.Create(), publicPem, "RSA public key");
         string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
         HashAlgorithmName hash = HashOf(method);
         RSA verifier = privateKey ?? publicKey!;
@@ -88,8 +88,8 @@ internal sealed class JwtKey
 
     private static JwtKey Ecdsa(string method, byte[] publicPem, byte[] privatePem)
     {
-        ECDsa? privateKey = privatePem.Length == 0 ? null : Import(ECDsa.Create(), privatePem, "ECDSA private key");
-        ECDsa? publicKey = publicPem.Length == 0 ? null : ImportPublic(ECDsa.Create(), publicPem, static certificate => certificate.GetECDsaPublicKey(), "ECDSA public key");
+        ECDsa? privateKey = privatePem.Length == 0 ? null : Import<ECDsa>(privatePem, "ECDSA private key");
+        ECDsa? publicKey = publicPem.Length == 0 ? null : ImportPublic(ECDsa.Create(), publicPem, "ECDSA public key");
         string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
         HashAlgorithmName hash = HashOf(method);
         ECDsa verifier = privateKey ?? publicKey!;
@@ -113,7 +113,7 @@ internal sealed class JwtKey
     {
         OpenSslKey? privateKey = privatePem.Length == 0 ? null : Ed25519Key.FindPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key");
         OpenSslKey? publicKey = publicPem.Length == 0 ? null
-            : PemItem.ReadAll(PemOf(publicPem)) is [{ Label: "PUBLIC KEY" } block, ..]
+            : PemItem.ReadAll(PemOf(publicPem)) is [var block, ..]
                 && System.Security.Cryptography.X509Certificates.PublicKey.CreateFromSubjectPublicKeyInfo(block.Bytes, out _).Oid.Value
                     == OpenSslAlgorithm.Ed25519.Oid
                 ? OpenSslKey.FromPublic(OpenSslAlgorithm.Ed25519, block.Bytes)
@@ -124,31 +124,44 @@ internal sealed class JwtKey
         { Warning = warning, PublicKey = Ed25519Key.PublicBytesOf(verifier) };
     }
 
-    private static TKey Import<TKey>(TKey key, byte[] pem, string kind)
+    /// <summary>As in Go, the bytes decide the form of a key, and not the label of its block.</summary>
+    private static TKey Import<TKey>(byte[] pem, string kind)
         where TKey : AsymmetricAlgorithm
     {
-        string text = PemOf(pem);
+        IReadOnlyList<PemItem> blocks = PemItem.ReadAll(PemOf(pem));
         try
         {
-            if (PrivateKeys.FindIn(PemItem.ReadAll(text)) is { } block)
-                return PrivateKeys.Read(block.Bytes) as TKey ?? throw WrongKind(kind);
-            key.ImportFromPem(text);
-            return key;
+            return PrivateKeys.Read((PrivateKeys.FindIn(blocks) ?? blocks[0]).Bytes) as TKey ?? throw WrongKind(kind);
         }
-        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        catch (CryptographicException)
         {
             throw WrongKind(kind);
         }
     }
 
-    private static TKey ImportPublic<TKey>(TKey key, byte[] pem, Func<X509Certificate2, TKey?> fromCertificate, string kind)
+    /// <summary>Takes a public key, a certificate, or a private key.</summary>
+    private static TKey ImportPublic<TKey>(TKey key, byte[] pem, string kind)
         where TKey : AsymmetricAlgorithm
     {
-        string text = PemOf(pem);
-        if (PemItem.ReadAll(text) is not [{ Label: "CERTIFICATE" } block, ..])
-            return Import(key, pem, kind);
-        using X509Certificate2 certificate = CertificateFiles.TryLoad(block.Bytes, out X509Certificate2? read) ? read : throw WrongKind(kind);
-        return fromCertificate(certificate) ?? throw WrongKind(kind);
+        byte[] der = PemItem.ReadAll(PemOf(pem))[0].Bytes;
+        if (CertificateFiles.TryLoad(der, out X509Certificate2? certificate))
+            der = certificate.PublicKey.ExportSubjectPublicKeyInfo();
+        return Succeeds(() => key.ImportSubjectPublicKeyInfo(der, out _)) || (key is RSA rsa && Succeeds(() => rsa.ImportRSAPublicKey(der, out _)))
+            ? key
+            : Import<TKey>(pem, kind);
+
+        static bool Succeeds(Action import)
+        {
+            try
+            {
+                import();
+                return true;
+            }
+            catch (CryptographicException)
+            {
+                return false;
+            }
+        }
     }
 
     private static string PemOf(byte[] content)
@@ -158,7 +171,8 @@ internal sealed class JwtKey
     }
 
     private static BootException WrongKind(string kind) =>
-        new($"key is not a valid {kind}", "--auth-token: sign-method and the kind of key must fit, and the key must not be encrypted");
+        new($"key is not a valid {kind}",
+            "--auth-token: the key in the file of priv-key or pub-key must fit sign-method, and the key must not be encrypted");
 
     private static string? Mismatch(byte[]? publicKey, byte[]? ofPrivateKey) =>
         publicKey is not null && ofPrivateKey is not null && !publicKey.AsSpan().SequenceEqual(ofPrivateKey)

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 
@@ -7,6 +8,8 @@ namespace Etcd.Tls.Material;
 /// <summary>The certificates of a <c>--trusted-ca-file</c>. Immutable; another state of the file is another object.</summary>
 internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificates)
 {
+    private const string Unusable = "x509: cannot verify signature: algorithm unimplemented";
+
     public IReadOnlyList<X509Certificate2> Certificates { get; } = certificates;
 
     /// <summary>The same, for the verifier.</summary>
@@ -20,7 +23,7 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
     /// <exception cref="TlsConfigException">Any other problem, which stops Go's etcd too.</exception>
     public static AuthorityBundle StandIn(TlsConfigException problem, Logger log)
     {
-        if (problem.Message != CertificateFiles.NoPem)
+        if (problem.Message is not (CertificateFiles.NoPem or Unusable))
             throw problem;
         log.Warn("no CA is trusted until the file has a certificate", LogField.Error(problem), ("cure", problem.Cure));
         return new AuthorityBundle([]) { Failure = problem };
@@ -31,7 +34,10 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
     {
         try
         {
-            return new AuthorityBundle(CertificateFiles.ReadTrusted(file.ReadPem()));
+            IReadOnlyList<X509Certificate2> cas = CertificateFiles.ReadTrusted(file.ReadPem());
+            return cas.All(static ca => OpenSslAlgorithm.Find(ca.PublicKey.Oid.Value) is { IsMlDsa: true, IsSupported: false })
+                ? throw file.Refuse(Unusable, $"has only CAs that this machine cannot use: {MlDsa.Problem}")
+                : new AuthorityBundle(cas);
         }
         catch (UnusableFileException unusable)
         {

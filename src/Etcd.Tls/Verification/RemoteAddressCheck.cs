@@ -53,7 +53,7 @@ internal sealed class RemoteAddressCheck(INameLookup lookup, ListenerKind kind =
     private async ValueTask<(bool IsFound, string Problem)> HasForwardAddressAsync(IPAddress address, IReadOnlyList<string> names, CancellationToken cancellationToken)
     {
         string problem = "";
-        foreach (string name in names.Where(static name => !name.Contains('*')))
+        foreach (string name in names.Where(HostNames.CanBeLookedUp))
         {
             try
             {

@@ -1,4 +1,4 @@
-using Etcd.Cryptography;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
@@ -84,16 +84,29 @@ internal sealed class TransportPolicies : IDisposable
         return wrongPeerName;
     }
 
-    /// <inheritdoc cref="TlsPolicy.ChainProblem"/>
-    public static IEnumerable<TlsConfigException> FindChainProblems(ServerOptions options)
+    /// <summary>What may keep the others from reaching a member, as far as its own files can tell. They may have other CAs and rules.</summary>
+    public static IEnumerable<HealthProblem> FindDoubts(ServerOptions options)
     {
-        foreach (TlsSettings side in SystemCryptography.Current.SendsChainAsGiven ? [] : SidesWithFiles(options))
+        foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
-            if (policy.ChainProblem is { } problem)
-                yield return problem;
+            if (policy.ChainProblem is { } unsent)
+                yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate") { Cause = unsent.Message, Fix = unsent.Cure };
+            // A managed member issues its certificates when it starts.
+            if (side.Side == TlsSide.Peer && options.CaDir.Length == 0 && NamesPeers(options) && policy.CheckOwnCertificate() is { } refusal)
+            {
+                yield return new(HealthLevel.Warning, "would be rejected by peers that have the same CAs and settings")
+                {
+                    Cause = refusal.Error,
+                    Fix = refusal.Cure,
+                };
+            }
         }
     }
+
+    /// <summary>Whether the settings alone show that there are other members.</summary>
+    public static bool NamesPeers(ServerOptions options) => options.Member.JoinExisting
+        || options.InitialCluster.Split(',').Select(static one => one.Split('=')[0]).Distinct(StringComparer.Ordinal).Skip(1).Any();
 
     /// <summary>Why the peer certificate covers none of the advertised peer URLs; null if it covers one, or need not.</summary>
     public static string? FindWrongPeerName(ServerOptions options, TlsPolicy peer)
@@ -150,9 +163,7 @@ internal sealed class TransportPolicies : IDisposable
     /// <param name="hasPeers">False if only the settings can tell.</param>
     private static void CheckDialling(ServerOptions options, TlsPolicy peer, bool hasPeers)
     {
-        hasPeers = hasPeers || options.Member.JoinExisting
-            || options.InitialCluster.Split(',').Select(static one => one.Split('=')[0]).Distinct(StringComparer.Ordinal).Skip(1).Any();
-        if (hasPeers && options.ListenPeerUrls.Any(IsSecure) && peer.CheckOwnHandshake() is { } failure)
+        if ((hasPeers || NamesPeers(options)) && options.ListenPeerUrls.Any(IsSecure) && peer.CheckOwnHandshake() is { } failure)
         {
             throw new BootException(
                 $"this member could not dial a member with the same TLS settings, under this machine's OpenSSL configuration: {failure}",

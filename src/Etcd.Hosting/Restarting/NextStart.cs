@@ -24,7 +24,6 @@ using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
 using Etcd.Settings;
-using Etcd.Tls;
 using Etcd.Wal;
 
 namespace Etcd.Hosting.Restarting;
@@ -229,8 +228,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         if (next.CaDir.Length > 0)
             MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
         string? wrongPeerName = TransportPolicies.Verify(next, peersShareFiles: present is { AcceptedItself: true, HasPeers: true });
-        foreach (TlsConfigException unsent in present is null ? TransportPolicies.FindChainProblems(next) : [])
-            yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate") { Cause = unsent.Message, Fix = unsent.Cure };
+        foreach (HealthProblem doubt in present is null ? TransportPolicies.FindDoubts(next) : [])
+            yield return doubt;
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)
             _ = new LimitsFile(next.LimitsFile, Logger.None);
@@ -245,7 +244,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
             TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
         DiscoverySetup.CheckFiles(next);
         // The other members keep their open connections, so they would notice only after a restart. Only the member knows for sure.
-        if (wrongPeerName is not null && (_otherPorts is not null || present is { HadItsPeerName: true, HasPeers: true }))
+        bool hasPeers = present is null ? IsRunning || TransportPolicies.NamesPeers(next) : present is { HadItsPeerName: true, HasPeers: true };
+        if (wrongPeerName is not null && hasPeers)
         {
             yield return new(
                 present is null ? HealthLevel.Warning : HealthLevel.Error,

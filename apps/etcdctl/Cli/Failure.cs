@@ -87,6 +87,10 @@ internal static class Failure
         ConnectionFault.ServerNotTrusted when Has(text, "insecure algorithm") => "the certificate is signed with SHA-1 or MD5: issue it again with SHA-256",
         ConnectionFault.ServerNotTrusted when Has(text, "expired") => "renew the server's certificate, or correct this machine's clock",
         ConnectionFault.ServerNotTrusted when Has(text, "unknown authority") => "name the authority of the server's certificate with --cacert",
+        ConnectionFault.ServerNotTrusted when Has(text, "key usage") =>
+            "issue the server's certificate, and each CA above it, with the extendedKeyUsage serverAuth",
+        ConnectionFault.ServerNotTrusted when Has(text, "x509:") && !Has(text, "valid for") && !Has(text, "SANs") =>
+            "the server's chain breaks this rule, so issue it again; etcdctl pki check on its files names the certificate",
         ConnectionFault.ServerNotTrusted => "name the server in --endpoints as its certificate does, or give it a certificate with this name",
         _ => "check --endpoints",
     };

@@ -32,7 +32,7 @@ internal static class CheckCommand
         FlagSet flags = invocation.Globals;
         string endpoint = flags.Text("endpoint");
         // The certificates that etcdctl itself would connect with are checked as well.
-        IEnumerable<string> own = new[] { "cert", "key", "cacert" }.Select(flags.Text).Where(file => file.Length > 0 && !invocation.Arguments.Contains(file, StringComparer.Ordinal));
+        IEnumerable<string> own = new[] { "cert", "key", "cacert" }.Select(flags.Text).Where(static file => file.Length > 0);
         var request = new CheckRequest
         {
             Files = [.. invocation.Arguments, .. own],

@@ -229,10 +229,17 @@ internal sealed class EndpointCheck(
             return;
         string commonName = SubjectName.FromDer(known.File.Certificate.SubjectName).CommonName;
         string? complaint = await findUser(endpoint, known.File.Path, known.Key.Path, catalog.Authorities.FirstOrDefault()?.Path, commonName, cancellation);
-        if (complaint is not null)
-            Add(FindingLevel.Error, complaint, commonName.Length > 0
-                ? $"etcdctl user add {commonName} --no-password && etcdctl user grant-role {commonName} ROLE, or use a certificate whose common name is a user"
-                : "use a certificate whose common name is a user");
+        if (complaint is null)
+            return;
+        if (commonName.Length == 0)
+        {
+            Add(FindingLevel.Warning, "authentication is on, and the certificate has no common name: only callers with a password get in",
+                "that is right for a proxy; for another client, use a certificate whose common name is a user");
+            return;
+        }
+        Add(FindingLevel.Error, complaint,
+            $"etcdctl user add {commonName} --no-password && etcdctl user grant-role {commonName} ROLE, "
+                + "or use a certificate whose common name is a user");
     }
 
     private void CheckClock(string answer)

@@ -28,11 +28,8 @@ internal sealed class FileCatalog
         _givenRole = givenRole;
         _passwordFile = passwordFile;
         _findings = findings;
-        foreach (string path in paths)
-        {
-            foreach (string file in Directory.Exists(path) ? FilesIn(path) : [path])
-                Read(file);
-        }
+        foreach (string file in paths.SelectMany(static path => Directory.Exists(path) ? FilesIn(path) : [path]).DistinctBy(FullPathOf))
+            Read(file);
     }
 
     public List<LeafFile> Leaves { get; } = [];
@@ -43,6 +40,8 @@ internal sealed class FileCatalog
 
     /// <summary>The paths of the keys that only their member can read.</summary>
     public List<string> SealedKeys { get; } = [];
+
+    private static string FullPathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
 
     private static IEnumerable<string> FilesIn(string folder) =>
         Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
@@ -87,7 +86,8 @@ internal sealed class FileCatalog
         var file = new PemFile(path, "the file", text);
         try
         {
-            if (first is not null && CertificateUsage.IsAuthority(first))
+            // Version 1 has no extensions, so such a root cannot say that it is one.
+            if (first is not null && (CertificateUsage.IsAuthority(first) || (first.Version == 1 && first.Subject == first.Issuer)))
             {
                 Authorities.Add(new AuthorityFile(path, CertificateFiles.ReadTrusted(file)));
                 return;

@@ -18,6 +18,9 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
 {
     private static readonly TimeSpan s_soon = TimeSpan.FromDays(30);
 
+    /// <summary>The files have only one certificate. If that is self-signed, it works as its own CA file.</summary>
+    public bool IsAlone { get; init; }
+
     public IEnumerable<Finding> Check(LeafFile file)
     {
         List<Finding> findings =
@@ -91,7 +94,10 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         string issuer = SubjectName.FromDer(certificate.IssuerName).ToString();
         if (CertificateSignature.IsSelfSigned(certificate))
         {
-            yield return new Finding(FindingLevel.Error, file.Path, "is self-signed; members and clients that verify against a CA refuse it", $"issue it from your CA: {cures.Reissue(file.Path, certificate, file.Role ?? EtcdRole.Peer, [])}");
+            yield return new Finding(
+                IsAlone ? FindingLevel.Warning : FindingLevel.Error, file.Path,
+                "is self-signed; members and clients that verify against a CA refuse it",
+                $"issue it from your CA: {cures.Reissue(file.Path, certificate, file.Role ?? EtcdRole.Peer, [])}");
             yield break;
         }
         if (authorities.Count == 0)
@@ -187,7 +193,8 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         AlternativeNames names = AlternativeNames.Of(file.Certificate);
         string role = file.Role is { } known ? $"{Word(known)} certificate" : $"certificate for {Usages(file.Certificate)}";
         string hostList = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
-        string forHosts = hostList.Length > 0 ? $" for {hostList}" : $" of {SubjectName.FromDer(file.Certificate.SubjectName).CommonName}";
+        string name = SubjectName.FromDer(file.Certificate.SubjectName).CommonName;
+        string forHosts = hostList.Length > 0 ? $" for {hostList}" : name.Length > 0 ? $" of {name}" : " without a name";
         return $"{role}{forHosts}{DescribeKey(file.Certificate)}, good until {file.Certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}";
     }
 

@@ -42,7 +42,10 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
         {
             X509Certificate2[] authorities = [.. catalog.Authorities.SelectMany(static file => file.Certificates)];
             var cures = new Cures(catalog.Authorities.FirstOrDefault()?.Path);
-            var leafCheck = new LeafCheck(authorities, request.Hosts, clock.GetUtcNow(), cures);
+            var leafCheck = new LeafCheck(authorities, request.Hosts, clock.GetUtcNow(), cures)
+            {
+                IsAlone = authorities.Length == 0 && catalog.Leaves.DistinctBy(static file => file.Certificate.Thumbprint).Count() == 1,
+            };
             foreach (AuthorityFile file in catalog.Authorities)
                 findings.AddRange(leafCheck.CheckAuthority(file));
             foreach (LeafFile file in catalog.Leaves)

@@ -11,7 +11,7 @@ public static class CertificateUsage
     public static IReadOnlyList<string> Missing(X509Certificate2 certificate, EtcdRole role)
     {
         X509EnhancedKeyUsageExtension? usages = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault();
-        if (usages is null)
+        if (usages is not { EnhancedKeyUsages.Count: > 0 })
             return [];
         HashSet<string> present = [.. usages.EnhancedKeyUsages.Cast<Oid>().Select(static usage => usage.Value ?? "")];
         if (present.Contains(UsageNames.AnyOid))

@@ -22,6 +22,7 @@ public sealed class CheckTests : IDisposable
 
         string fine = await CheckAsync(0, [.. clientFiles, "--endpoint", url]);
         await CheckAsync(0, "--endpoint", url, "--cacert", clientFiles[0], "--cert", clientFiles[1], "--key", clientFiles[2]);
+        Assert.Equal(await CheckAsync(0, P("good/client")), await CheckAsync(0, P("good/client"), "--cert", clientFiles[1]));
         Assert.True(fine.Contains("accepts " + clientFiles[1], StringComparison.Ordinal), fine);
 
         Assert.Contains("demands a client certificate, and none was given", await CheckAsync(1, P("good/client/ca.pem"), "--endpoint", url), StringComparison.Ordinal);

@@ -53,12 +53,16 @@ internal static class FolderErrors
                 $"user {user} may use the folder {root}, but not what another user has written there",
                 $"sudo find {path} \\( {names} \\) -exec chgrp --reference={path} {{}} + -exec chmod g+rwX {{}} +", error);
         }
+        // A number that is etcd's on another machine may be any user's here. Taking the folder would lock that machine's member out.
+        string? owner = FileStatus.Read(root)?.Owner;
+        string ifShared = owner == "root" || owner == user ? ""
+            : " # if a member of another machine has that user id, give the folder a common group and mode 2770 instead";
         if (access == FileAccess.Read)
-            return Unavailable($"user {user} may not read the archive {root}", $"run this as {FileStatus.Read(root)?.Owner}", error);
+            return Unavailable($"user {user} may not read the archive {root}", $"run this as {owner}{ifShared}", error);
         return Unavailable(
             $"user {user} may not write to the archive {root}",
             AccessProblem.Find(root) is not null
-                ? $"sudo chown {user} {path} && sudo chmod u+rwx {path}"
+                ? $"sudo chown {user} {path} && sudo chmod u+rwx {path}{ifShared}"
                 : $"sudo find {path} \\( {names} \\) -exec chown {user} {{}} + -exec chmod u+rwX {{}} +",
             error);
     }

@@ -108,8 +108,8 @@ internal static class CertificateRules
     private static Observation RenewsInTime(Inspection cluster, MemberFacts member) =>
         member.CannotRenew ? Failed("it cannot renew its certificates", new Fix("doctor has the cause", cluster.Cures.Anywhere("doctor")))
         : member.Metrics.Sum("etcd_pki_ca_expiring") > 0
-            ? Failed("its CAs expire within a year", new Fix("replace them", cluster.Cures.Anywhere("pki", "rotate")))
-        : Passed("it renews its certificates by itself, and its CAs last for more than a year");
+            ? Failed("its CAs are due for a rotation", new Fix("replace them", cluster.Cures.Anywhere("pki", "rotate")))
+        : Passed("it renews its certificates by itself, and none of its CAs is due for a rotation");
 
     private static IReadOnlyList<Observation> NothingExpires(Inspection cluster) => cluster.Each(member =>
     {

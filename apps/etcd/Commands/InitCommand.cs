@@ -113,6 +113,8 @@ internal static class InitCommand
         await setup.ReportChangeAsync(self.Id, restored: restore?.Result);
         if (type.IsMlDsa())
             run.Note($"note: {KeyTypes.ClientWarning}");
+        if (CompanyRequest.DescribeStrictClients(authority.Current.Client, TimeProvider.System.GetUtcNow()) is { } strict)
+            run.Note($"warning: {strict}; give those the ca.pem of their bundle");
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
     }
 

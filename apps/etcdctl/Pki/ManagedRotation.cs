@@ -160,7 +160,7 @@ internal sealed class ManagedRotation(Invocation invocation)
     {
         string all = response.Skipped.Any(static one => one.IsMember) ? "all members but the skipped ones" : "all members";
         if (request.Retire)
-            return step < LastStep ? [] : [$"{all} show certificates of the present CA only; programs without it are cut off"];
+            return step < LastStep ? [] : [$"{all} show certificates of the present CA only; programs that trust neither it nor a root above it are cut off"];
         return step switch
         {
             1 when response.PeersOnly => [$"step 1 of 4: {all} trust the old and the new CA of the peers"],
@@ -193,7 +193,7 @@ internal sealed class ManagedRotation(Invocation invocation)
         ],
         { ServesEarlierCas: true } =>
         [
-            "not checked: which CAs running programs have loaded. Those with only an earlier CA keep working",
+            "not checked: which CAs running programs have loaded. Those with only the previous CA keep working",
             "when all have been restarted, end that with: etcdctl pki retire",
         ],
         _ => [],

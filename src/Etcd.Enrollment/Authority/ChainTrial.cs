@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
@@ -18,6 +19,7 @@ internal sealed class ChainTrial
     public const string SignAgain = "have the request signed again as an intermediate CA (docs/secure/company-root.md#sign-the-request)";
 
     private const int MostForJava = 10;
+    private const string RevocationPointsOid = "2.5.29.31", PoliciesOid = "2.5.29.32";
 
     private readonly X509Certificate2 _leaf;
     private readonly IReadOnlyList<X509Certificate2> _sent;
@@ -54,11 +56,13 @@ internal sealed class ChainTrial
             return [.. Enum.GetValues<ClientKind>().Select(kind => new Rejection(kind, forAll.Reason, forAll.Fix))];
         List<X509Certificate2> path = [];
         Problem? openSsl = BuildAsOpenSsl(trusted, path) ?? ProblemOf(ByGo(path[..^1], [path[^1]])) ?? First(path, ForOpenSsl);
+        Problem? java = ForJava(PathOf(verdict, trusted), trusted);
         (ClientKind Kind, Problem? Problem)[] verdicts =
         [
             (ClientKind.OpenSsl, openSsl),
             (ClientKind.StrictOpenSsl, openSsl ?? First(path, ForStrictOpenSsl)),
-            (ClientKind.Java, ForJava(PathOf(verdict, trusted), trusted)),
+            (ClientKind.Java, java),
+            (ClientKind.StrictJava, java is null ? ForStrictJava(PathOf(verdict, trusted)) : null),
         ];
         return [.. verdicts.Where(static one => one.Problem is not null)
             .Select(static one => new Rejection(one.Kind, one.Problem!.Reason, one.Problem.Fix))];
@@ -99,6 +103,31 @@ internal sealed class ChainTrial
             : trusted.Any(ca => IsNamedBy(ca, last)) ? First(path[..^1], ForSubjects) : Pinned(last);
     }
 
+    /// <summary>Java does not look at the extensions of the CA that it trusts, except for its name constraints.</summary>
+    private static Problem? ForStrictJava(X509Certificate2[] path) => First(path, ca =>
+    {
+        string? trait = KeySpec.Of(ca.PublicKey) is { Algorithm: "ecdsa", Bits: < 256 } ? "a key on the curve P-224"
+            : NameConstraints.Of(ca) is { HasIrregularNetwork: true } ? "a name constraint on ::/0, or on a network with host bits"
+            : ca.Equals(path[^1]) ? null
+            : ca.Extensions[RevocationPointsOid] is { Critical: true } ? "critical crlDistributionPoints"
+            : ca.Extensions[PoliciesOid] is { Critical: true } policies && HasQualifier(policies)
+                ? "critical certificatePolicies with a qualifier"
+            : null;
+        return trait is null ? null : new Problem($"\"{ca.Subject}\" has {trait}", "have that certificate issued again without it");
+    });
+
+    private static bool HasQualifier(X509Extension policies)
+    {
+        for (AsnReader list = new AsnReader(policies.RawData, AsnEncodingRules.BER).ReadSequence(); list.HasData;)
+        {
+            AsnReader policy = list.ReadSequence();
+            policy.ReadObjectIdentifier();
+            if (policy.HasData)
+                return true;
+        }
+        return false;
+    }
+
     /// <summary>Go tries every CA of the right name. The others also compare all parts of the authority key identifier.</summary>
     private static bool IsNamedBy(X509Certificate2 ca, X509Certificate2 issued) =>
         CaReference.ToIssuerOf(issued).Fits(CaReference.To(ca))
@@ -123,9 +152,15 @@ internal sealed class ChainTrial
             : ForSubjects(ca);
     }
 
-    private static Problem? ForSubjects(X509Certificate2 ca) => !NameConstraints.LimitSubjects(ca) ? null : new Problem(
-        $"\"{ca.Subject}\" has a name constraint on subjects (dirName), which the members' certificates do not meet",
-        $"{SignAgain}, with constraints on host names and addresses only");
+    private static Problem? ForSubjects(X509Certificate2 ca) => NameConstraints.Of(ca) switch
+    {
+        { LimitsSubjects: true } => new Problem(
+            $"\"{ca.Subject}\" has a name constraint on subjects (dirName), which the members' certificates do not meet",
+            $"{SignAgain}, with constraints on host names and addresses only"),
+        { HasDistance: true } => new Problem(
+            $"\"{ca.Subject}\" has a name constraint with a minimum or a maximum", $"{SignAgain}, without those two fields"),
+        _ => null,
+    };
 
     private static Problem? ForStrictOpenSsl(X509Certificate2 ca)
     {

@@ -14,4 +14,7 @@ internal enum ClientKind
 
     /// <summary>Tries every path, within limits of its own.</summary>
     Java,
+
+    /// <summary>Java also rejects some sound extensions and curves. Version 17 was tried.</summary>
+    StrictJava,
 }

@@ -63,7 +63,13 @@ internal static class CompanyRequest
     /// <summary>Why clients reject a company's chain although they trust its root. Strict ones reject many a sound root, so they do not
     /// count.</summary>
     public static Rejection[] Judge(Ca ca, X509Certificate2[] path, DateTimeOffset now) =>
-        [.. new ChainTrial(ca, path[0], path[..^1], now).Judge([path[^1]]).Where(static one => one.Kind != ClientKind.StrictOpenSsl)];
+        [.. new ChainTrial(ca, path[0], path[..^1], now).Judge([path[^1]]).Where(static one => !one.IsStrict)];
+
+    /// <summary>Names the kinds of client that <see cref="Judge"/> does not count, if they reject the chain; null if none does.</summary>
+    public static string? DescribeStrictClients(Ca ca, DateTimeOffset now) =>
+        ca.Company is { } company && ChainTrial.Of(ca, Bridge.None, now).Judge([company.Certificates[^1]]) is [_, ..] rejections
+            ? Rejection.Describe(rejections, "only the company's root")
+            : null;
 
     /// <summary>A company's bundle may lead to several roots, and have certificates that do not matter.</summary>
     /// <returns>The path that lasts longest, and then passes the most roots.</returns>

@@ -23,6 +23,10 @@ internal sealed class Handover
         (_root, _oldRoot) = (successor.Company!.Certificates[^1], old.Company?.Certificates[^1]);
     }
 
+    /// <summary>The <c>ca.pem</c> that clients have between two rotations.</summary>
+    public static X509Certificate2[] BundleOf(Ca ca, Bridge bridge) =>
+        CertificateReader.FindAll(ca.CertificatePem + bridge.Kept?.CertificatePem + ca.Company?.Root);
+
     /// <summary>The bridge that cuts off the fewest clients, and then serves the most that trust only the new root. Those with a root count
     /// first, because a restart does not help them.</summary>
     public Bridge ChooseBridge()
@@ -44,15 +48,16 @@ internal sealed class Handover
         X509Certificate2[] roots = [.. given.Where(CompanyChain.IsRoot)];
         foreach (TrustFile file in FilesWith(roots))
         {
-            // Strict clients reject many a root, which nobody here can change. Their renewed ca.pem works, so a note is enough.
-            Rejection[] all = [.. file.CutOffBy(trial).Where(one => !file.IsBundle || one.Kind != ClientKind.StrictOpenSsl)];
+            // The renewed ca.pem of strict clients works, so a note is enough.
+            Rejection[] all = [.. file.CutOffBy(trial).Where(one => !file.IsBundle || !one.IsStrict)];
             if (all.Length == 0)
                 continue;
             bool isLeftRoot = file.Cas is [var only] && IsOldRoot(only) && !CaReference.IsSameCa(only, _root);
             if (isLeftRoot && !roots.Any(IsOldRoot))
             {
                 throw new PkiException(
-                    $"clients that trust {file.Name} would reject the members: the certificate is under the new root \"{_root.Subject}\"",
+                    $"clients that trust {file.Name} would reject the members: the certificate is under the new root \"{_root.Subject}\""
+                        + (given.Any(IsCrossSignedRoot) ? ", and its cross certificate does not lead them there" : ""),
                     "give them the new root beside the old one; then name both: --ca-certificate SIGNED.pem,ROOT.pem,OLD-ROOT.pem");
             }
             if (!isLeftRoot)
@@ -64,13 +69,15 @@ internal sealed class Handover
         }
     }
 
+    private bool IsCrossSignedRoot(X509Certificate2 ca) => ca.Subject == _root.Subject && !CompanyChain.IsRoot(ca);
+
     private bool IsOldRoot(X509Certificate2 root) => _oldRoot is not null && CaReference.IsSameCa(root, _oldRoot);
 
     /// <param name="given">May have further issues of the two roots.</param>
     private IEnumerable<TrustFile> FilesWith(X509Certificate2[] given)
     {
         var before = ChainTrial.Of(_old, _present, _now);
-        X509Certificate2[] earlier = CertificateReader.FindAll(_old.CertificatePem + _present.Kept?.CertificatePem + _old.Company?.Root);
+        X509Certificate2[] earlier = BundleOf(_old, _present);
         yield return Holding("the earlier ca.pem", earlier) with { IsBundle = true };
         yield return Holding("their renewed ca.pem", [.. earlier, _successor.ReadCertificate(), _root]) with { IsBundle = true };
         if (_oldRoot is null)

@@ -3,6 +3,9 @@ namespace Etcd.Enrollment.Authority;
 /// <summary>Why one kind of client rejects the chain that the members send.</summary>
 internal sealed record Rejection(ClientKind Kind, string Reason, string Fix)
 {
+    /// <summary>Such clients reject many a sound root, which nobody here can change.</summary>
+    public bool IsStrict => Kind is ClientKind.StrictOpenSsl or ClientKind.StrictJava;
+
     /// <summary>Names the clients that share the first reason, and gives that reason.</summary>
     /// <param name="file">What those clients trust.</param>
     public static string Describe(IReadOnlyList<Rejection> all, string file)

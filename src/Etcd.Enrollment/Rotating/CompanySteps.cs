@@ -43,7 +43,7 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
                 ? own.After(move, clock, request.Change) with { AwaitsCompany = request.CaRequest }
                 : throw new PkiException(
                     "the CA is under a company's root, and a new one needs its signature",
-                    "run etcdctl pki rotate --ca-request FILE; or --self-signed, which cuts off the clients that trust only that root");
+                    "run etcdctl pki rotate --ca-request FILE; or --self-signed, which cuts off the clients that rely on that root");
         }
         if (move is RotationMove.MoveServers or RotationMove.MoveServersWithBridge
             && own is { ReplacesPeersOnly: false, Next.Client: { Company: not null } next })
@@ -79,7 +79,11 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
             yield return $"the company's certificate for the old CA, serial {old.Certificates[0].SerialNumber}, is valid until "
                 + $"{old.End:yyyy-MM-dd}; have it revoked when the rotation is complete";
             if (next.Company?.Certificates.Any(link => CaReference.IsSameCa(link, old.Certificates[^1])) != true)
-                yield return $"from step 3 on, clients that trust only \"{old.Certificates[^1].Subject}\" reject the members";
+            {
+                // A rotation under the same root needs no cross certificate, because each earlier ca.pem has that root.
+                yield return $"from step 3 on, clients that trust only \"{old.Certificates[^1].Subject}\" reject the members"
+                    + (own.Current.ClientGeneration > 1 ? ", and so may those with a ca.pem from before the last rotation" : "");
+            }
         }
         if (next.Company?.FindForbidden(next, ["127.0.0.1", "localhost"]) is [_, ..] local)
             yield return $"the server certificates lose {string.Join(" and ", local)}, which the company's name constraints forbid";
@@ -87,9 +91,12 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
             yield break;
         X509Certificate2[] root = [next.Company.Certificates[^1]];
         Rejection[] always = ChainTrial.Of(next, Bridge.None, clock.GetUtcNow()).Judge(root);
-        if (always.Length > 0)
-            yield return $"{Rejection.Describe(always, "only the company's root")}; restart those with their renewed ca.pem";
-        if (ChainTrial.Of(next, own.Bridge, clock.GetUtcNow()).Judge(root).Length > always.Length)
+        var trial = ChainTrial.Of(next, own.Bridge, clock.GetUtcNow());
+        if (CompanyRequest.DescribeStrictClients(next, clock.GetUtcNow()) is { } strict)
+            yield return $"{strict}; restart those with their renewed ca.pem";
+        if (trial.Judge(Handover.BundleOf(own.Current.Client, own.Bridge)) is [_, ..] cutOff)
+            yield return $"{Rejection.Describe(cutOff, "the earlier ca.pem")}; restart those with their renewed one";
+        if (trial.Judge(root).Length > always.Length)
             yield return "some clients, such as those on OpenSSL, can use the company's root alone only after etcdctl pki retire";
     }
 

@@ -11,7 +11,7 @@ namespace Etcd.Enrollment.Rotating;
 /// <remarks>Methods throw <see cref="PkiException"/>.</remarks>
 internal sealed class RequestedChange(CaChange change, ClusterAuthority own)
 {
-    private const string Complete = "complete it first: etcdctl pki rotate";
+    private string Complete => own.AwaitsCompany ? CompanySteps.GoOn : "complete it first: etcdctl pki rotate";
 
     private KeySpec? Key => KeyOf(change);
 

@@ -96,6 +96,23 @@ public sealed class HandoverTests
     }
 
     [Fact]
+    public void BundlesThatWorkOnlyThroughTheRoot_AreNamedWhenTheyAreCutOff()
+    {
+        var company = new TestCompany(Now, hasUsage: false);
+        ClusterAuthority first = Finish(Accept(ClusterAuthority.Create(_clock), csr => Sign(company, csr))) with { Bridge = Bridge.None };
+
+        ClusterAuthority renewing = Move(Move(Accept(first, csr => Sign(company, csr)), new RotateRequest()), new RotateRequest());
+        ClusterAuthority second = Finish(renewing), leaving = Move(second, new RotateRequest { SelfSigned = true });
+
+        Assert.Equal([ClientKind.StrictOpenSsl], Rejections(second, first.ClientBundle));
+        Assert.Contains("Python 3.13 or later that trust the earlier ca.pem", NotesOf(renewing), StringComparison.Ordinal);
+        Assert.Contains(ClientKind.Go, Rejections(Finish(leaving), first.ClientBundle));
+        Assert.Contains("a ca.pem from before the last rotation", NotesOf(leaving), StringComparison.Ordinal);
+
+        string NotesOf(ClusterAuthority authority) => string.Join('\n', new CompanySteps(new RotateRequest(), authority, _clock).Notes());
+    }
+
+    [Fact]
     public void CrossSignedRoot_LetsNoClientOfTheCompanyIn()
     {
         var company = new TestCompany(Now);

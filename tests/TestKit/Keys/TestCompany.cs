@@ -8,12 +8,13 @@ public sealed class TestCompany
 {
     private readonly string _keyPem;
 
-    public TestCompany(DateTimeOffset now, string name = "CN=Root")
+    public TestCompany(DateTimeOffset now, string name = "CN=Root", bool hasUsage = true)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
+        if (hasUsage)
+            request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         RequestPem = request.CreateSigningRequestPem();
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         using X509Certificate2 root = request.CreateSelfSigned(now.AddYears(-1), now.AddYears(20));

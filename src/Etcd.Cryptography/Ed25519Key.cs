@@ -22,7 +22,8 @@ public static class Ed25519Key
         OpenSslAlgorithm.Ed25519.RequireSupport();
         try
         {
-            AsymmetricAlgorithm? key = PrivateKeys.FindIn(PemItem.ReadAll(PemItem.Tidy(pem))) is { } block ? PrivateKeys.Read(block.Bytes) : null;
+            AsymmetricAlgorithm? key =
+                PrivateKeys.FindIn(PemItem.ReadAll(PemItem.Tidy(pem))) is { } block ? PrivateKeys.Read(block.Bytes) : null;
             if (key is OpenSslKey { Algorithm.IsMlDsa: false } found)
                 return found;
             key?.Dispose();
@@ -36,7 +37,8 @@ public static class Ed25519Key
 
     /// <exception cref="CryptographicException">Not 32 bytes, or this machine has no Ed25519.</exception>
     public static OpenSslKey FromPublic(ReadOnlySpan<byte> publicKey) =>
-        OpenSslKey.FromPublic(OpenSslAlgorithm.Ed25519, [0x30, 0x2a, .. OpenSslAlgorithm.Ed25519.Identifier.Span, 0x03, 0x21, 0x00, .. publicKey]);
+        OpenSslKey.FromPublic(
+            OpenSslAlgorithm.Ed25519, [0x30, 0x2a, .. OpenSslAlgorithm.Ed25519.Identifier.Span, 0x03, 0x21, 0x00, .. publicKey]);
 
     public static byte[] PublicBytesOf(OpenSslKey key) => key.ExportSubjectPublicKeyInfo()[^KeyBytes..];
 }

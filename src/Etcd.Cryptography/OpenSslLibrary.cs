@@ -89,7 +89,8 @@ public static class OpenSslLibrary
         if (!TryLoad("libssl", out nint ssl) || !TryLoad("libcrypto", out nint crypto))
             return false;
         s_controlContext = NativeLibrary.GetExport(ssl, "SSL_CTX_ctrl");
-        var register = (delegate* unmanaged<int, nint, nint, void*, nint, nint, int>)NativeLibrary.GetExport(crypto, "CRYPTO_get_ex_new_index");
+        var register =
+            (delegate* unmanaged<int, nint, nint, void*, nint, nint, int>)NativeLibrary.GetExport(crypto, "CRYPTO_get_ex_new_index");
         return register(ContextClass, 0, 0, (delegate* unmanaged<nint, void>)&RaiseChainLimit, 0, 0) >= 0;
     }
 

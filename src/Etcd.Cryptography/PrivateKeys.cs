@@ -4,7 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography;
 
-/// <summary>Reads plain private keys for every program. As in Go, the bytes decide the form, and not the label of their PEM block.</summary>
+/// <summary>Reads plain private keys for every program. As in Go, the bytes decide the form, and not the label of their PEM block.
+/// </summary>
 /// <remarks><code>
 /// PKCS#1 = { version, INTEGER modulus, … }
 /// PKCS#8 = { version, { algorithm, parameters }, OCTET STRING key, … }
@@ -19,7 +20,8 @@ public static class PrivateKeys
 
     private static readonly Asn1Tag s_curve = new(TagClass.ContextSpecific, 0, isConstructed: true);
 
-    /// <summary>The first block that has a key. OpenSSL writes <c>EC PARAMETERS</c> before it, and some files have certificates too.</summary>
+    /// <summary>The first block that has a key. OpenSSL writes <c>EC PARAMETERS</c> before it, and some files have certificates too.
+    /// </summary>
     public static PemItem? FindIn(IEnumerable<PemItem> blocks) =>
         blocks.FirstOrDefault(static block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal));
 
@@ -51,7 +53,8 @@ public static class PrivateKeys
         }
     }
 
-    /// <summary>Whether a private key belongs to a public one. Parameters do not count, because issuers write those of RSA in two ways.</summary>
+    /// <summary>Whether a private key belongs to a public one. Parameters do not count, because issuers write those of RSA in two ways.
+    /// </summary>
     public static bool Matches(AsymmetricAlgorithm key, PublicKey wanted) =>
         PublicKeyOf(key) is var own && own.Oid.Value == wanted.Oid.Value
         && own.EncodedKeyValue.RawData.AsSpan().SequenceEqual(wanted.EncodedKeyValue.RawData);
@@ -77,7 +80,8 @@ public static class PrivateKeys
         return rsa;
     }
 
-    /// <summary>Like Go, it computes the public point, which a file may lack or have compressed, and takes a scalar with too many or too few
+    /// <summary>Like Go, it computes the public point, which a file may lack or have compressed, and takes a scalar with too many or too
+    /// few
     /// leading zeros.</summary>
     private static ECDsa ReadEc(AsnReader fields, string? curve)
     {

@@ -84,7 +84,8 @@ public sealed class TlsPolicy : IDisposable
     public TlsConfigException? TrustFailure =>
         _authorities?.Current.Failure ?? (Settings.DemandsClientCertificate ? _revoked?.Current.Failure : null);
 
-    /// <summary>Why the other side may not get the certificates that follow our own in its file; null if it does, or there are none.</summary>
+    /// <summary>Why the other side may not get the certificates that follow our own in its file; null if it does, or there are none.
+    /// </summary>
     public TlsConfigException? ChainProblem => Settings.Platform.SendsChainAsGiven || Intermediates.FirstOrDefault().Flag is not { } flag
         ? null
         : new TlsConfigException(

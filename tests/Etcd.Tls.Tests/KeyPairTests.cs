@@ -40,7 +40,8 @@ public sealed class KeyPairTests : IDisposable
         await AssertMutualAsync(Settings with { MaxVersion = version }, engine);
     }
 
-    /// <summary>The certificate names the serial number of its issuer's earlier certificate, so .NET would leave the later one out.</summary>
+    /// <summary>The certificate names the serial number of its issuer's earlier certificate, so .NET would leave the later one out.
+    /// </summary>
     [Theory]
     [InlineData(TlsEngine.BestAvailable)]
     [InlineData(TlsEngine.SslStream)]

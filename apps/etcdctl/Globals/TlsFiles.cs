@@ -55,8 +55,12 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         try
         {
             if (Cert.Length > 0)
-                options.ClientCertificateContext = KeyPair.Read(Read("--cert", Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
-            CertificatePool? trusted = CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read("--cacert", CaCert))) : null;
+            {
+                options.ClientCertificateContext =
+                    KeyPair.Read(Read("--cert", Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
+            }
+            CertificatePool? trusted =
+                CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read("--cacert", CaCert))) : null;
             options.RemoteCertificateValidationCallback =
                 SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
             return WeakIdentity.Allow(options);

@@ -160,7 +160,10 @@ internal sealed class ManagedRotation(Invocation invocation)
     {
         string all = response.Skipped.Any(static one => one.IsMember) ? "all members but the skipped ones" : "all members";
         if (request.Retire)
-            return step < LastStep ? [] : [$"{all} show certificates of the present CA only; programs that trust neither it nor a root above it are cut off"];
+        {
+            return step < LastStep ? []
+                : [$"{all} show certificates of the present CA only; programs that trust neither it nor a root above it are cut off"];
+        }
         return step switch
         {
             1 when response.PeersOnly => [$"step 1 of 4: {all} trust the old and the new CA of the peers"],

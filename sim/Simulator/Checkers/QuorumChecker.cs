@@ -23,7 +23,8 @@ internal sealed class QuorumChecker(World world)
         if (quorum.Length < cluster.Quorum || quorum.Length == world.Members.Count)
             return;
         world.Network.MendAmong(quorum);
-        SimMember[] off = [.. world.Members.Except(quorum).Where(each => each is { IsWanted: true, HasDamage: false } && _chance.Chance(6000))];
+        SimMember[] off =
+            [.. world.Members.Except(quorum).Where(each => each is { IsWanted: true, HasDamage: false } && _chance.Chance(6000))];
         foreach (SimMember machine in off)
         {
             machine.StaysOff = true;

@@ -94,7 +94,8 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         while (reader.TryRead(out WalRecord record))
             records.Add(record);
         int lastState = records.FindLastIndex(Math.Max(records.Count - 2, 0), static each => each.Type == RecordType.State);
-        int entry = records.FindLastIndex(Math.Max(lastState, 0), static each => each.Type is RecordType.Entry or RecordType.EncryptedEntries);
+        int entry =
+            records.FindLastIndex(Math.Max(lastState, 0), static each => each.Type is RecordType.Entry or RecordType.EncryptedEntries);
         return entry < 0 ? 0 : (int)records[entry].Offset / PageBytes * PageBytes;
     }
 

@@ -19,7 +19,8 @@ internal sealed record Account(
 /// <param name="Revision">Rises with each change of a user or role, and when authentication is switched off.</param>
 /// <param name="TimesOff">How often authentication was switched off.</param>
 internal sealed record Access(
-    bool IsOn, ulong Revision, int TimesOff, ImmutableSortedDictionary<string, Account> Users, ImmutableSortedDictionary<string, Grants> Roles)
+    bool IsOn, ulong Revision, int TimesOff, ImmutableSortedDictionary<string, Account> Users,
+    ImmutableSortedDictionary<string, Grants> Roles)
 {
     public const string Root = "root";
 
@@ -86,13 +87,15 @@ internal sealed record Access(
     private Account WithPassword(Account user, string password)
     {
         string? next = user.TakesNoPassword || password.Length == 0 ? null : password;
-        return user with { Password = next, PasswordSet = Revision, PasswordChanged = next == user.Password ? user.PasswordChanged : Revision };
+        ulong changed = next == user.Password ? user.PasswordChanged : Revision;
+        return user with { Password = next, PasswordSet = Revision, PasswordChanged = changed };
     }
 
     private AccessResult DeleteRole(string name) => Change(this with
     {
         Roles = Roles.Remove(name),
-        Users = Users.SetItems(Users.Select(user => KeyValuePair.Create(user.Key, user.Value with { Roles = user.Value.Roles.Remove(name) }))),
+        Users =
+            Users.SetItems(Users.Select(user => KeyValuePair.Create(user.Key, user.Value with { Roles = user.Value.Roles.Remove(name) }))),
     });
 
     /// <summary>Of several permissions that begin at one key, only the first can be replaced.</summary>

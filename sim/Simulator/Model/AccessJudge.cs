@@ -58,7 +58,8 @@ internal static class AccessJudge
         string? problem = denial is not null && during[0].Access.Execute(request) is null ? "is denied although it has the right"
             : !HasHadRight(during, who, request, response, In) ? "has no right for that"
             : JudgeAuthResponse(during, request, response, error);
-        return problem is null ? null : $"{who} {problem}: {(object?)error?.Message ?? response?.Descriptor.Name} for {request.Descriptor.Name} {request}";
+        return problem is null ? null
+            : $"{who} {problem}: {(object?)error?.Message ?? response?.Descriptor.Name} for {request.Descriptor.Name} {request}";
     }
 
     /// <param name="since">The states since the watch was asked for.</param>
@@ -85,19 +86,24 @@ internal static class AccessJudge
     public static string? JudgeEntry(Moment before, string user, IMessage request, EtcdError? error)
     {
         // The member that takes the call checks the rest.
-        IEnumerable<Need> needs = Need.Of(request, before.Keys).Where(need => need is Need.Keys || before.Access.Execute(request) is not null);
+        IEnumerable<Need> needs =
+            Need.Of(request, before.Keys).Where(need => need is Need.Keys || before.Access.Execute(request) is not null);
         Verdict verdict = (user.Length == 0 ? Login.Nobody : Login.ByCertificate(user)).Judge(needs, before.Access);
         bool isWrong = error is null ? verdict == Verdict.Denied : error == EtcdError.PermissionDenied && verdict == Verdict.Allowed;
-        return isWrong ? $"{request.Descriptor.Name} {request} of \"{user}\" ends with \"{error?.Message}\", and should be {verdict}" : null;
+        return isWrong
+            ? $"{request.Descriptor.Name} {request} of \"{user}\" ends with \"{error?.Message}\", and should be {verdict}"
+            : null;
     }
 
     /// <summary>As in Go, a change of users or roles fails the calls that it overtakes, and clients repeat them.</summary>
     private static bool IsInvitationToRepeat(EtcdError denial, IReadOnlyList<Moment> during) =>
         denial == EtcdError.AuthOldRevision && during[0].Access.Revision != during[^1].Access.Revision;
 
-    private static bool HasHadRight(IReadOnlyList<Moment> during, Login who, IMessage request, IMessage? response, Func<Moment, Verdict> judge)
+    private static bool HasHadRight(
+        IReadOnlyList<Moment> during, Login who, IMessage request, IMessage? response, Func<Moment, Verdict> judge)
     {
-        bool Has(Need need, Func<Moment, bool> when) => during.Any(moment => when(moment) && who.Judge([need], moment.Access) != Verdict.Denied);
+        bool Has(Need need, Func<Moment, bool> when) =>
+            during.Any(moment => when(moment) && who.Judge([need], moment.Access) != Verdict.Denied);
 
         // These have several steps. The candidate must still be able to read its key when the older ones have gone.
         if (((response as LockResponse)?.Key ?? (response as CampaignResponse)?.Leader.Key) is { } own)
@@ -107,7 +113,10 @@ internal static class AccessJudge
                 && Has(new Need.Keys(own, ByteString.Empty, Writes: false), moment => OwnerOf(queue, moment.Keys)?.Key == own);
         }
         if (response is LeaseTimeToLiveResponse { Keys: var shown })
-            return Has(new Need.AnyUser(), static _ => true) && shown.All(key => Has(new Need.Keys(key, ByteString.Empty, false) { IsOfLease = true }, static _ => true));
+        {
+            return Has(new Need.AnyUser(), static _ => true)
+                && shown.All(key => Has(new Need.Keys(key, ByteString.Empty, false) { IsOfLease = true }, static _ => true));
+        }
         return during.Any(moment => judge(moment) != Verdict.Denied);
     }
 
@@ -131,7 +140,8 @@ internal static class AccessJudge
     }
 
     private static string Describe(Access access) => string.Join(
-        ' ', [$"{access.IsOn} {access.Revision}", .. access.Users.Select(static user => $"{user.Key}:{user.Value.Password}:{string.Join(',', user.Value.Roles)}"),
+        ' ', [$"{access.IsOn} {access.Revision}",
+            .. access.Users.Select(static user => $"{user.Key}:{user.Value.Password}:{string.Join(',', user.Value.Roles)}"),
             .. access.Roles.Select(static role => $"{role.Key}:{string.Join(',', role.Value)}")]);
 
     private static IMessage WithoutHeader(IMessage response)

@@ -1,6 +1,7 @@
 namespace Etcd.Simulation.Model;
 
-/// <summary>What the model says about a call in one state. The order matters: the lowest of several verdicts holds for all of them.</summary>
+/// <summary>What the model says about a call in one state. The order matters: the lowest of several verdicts holds for all of them.
+/// </summary>
 internal enum Verdict
 {
     Denied,

@@ -29,7 +29,8 @@ internal readonly record struct KeyInterval
     {
         for (byte[]? next = First; next is not null && EndsAfter(next);)
         {
-            if (Array.FindIndex(others, other => other.First.AsSpan().SequenceCompareTo(next) <= 0 && other.EndsAfter(next)) is not (>= 0 and var at))
+            int at = Array.FindIndex(others, other => other.First.AsSpan().SequenceCompareTo(next) <= 0 && other.EndsAfter(next));
+            if (at < 0)
                 return false;
             next = others[at].End;
         }
@@ -50,7 +51,8 @@ internal abstract record Need
         RangeRequest range => [Read(range.Key, range.RangeEnd)],
         WatchCreateRequest watch => [Read(watch.Key, watch.RangeEnd)],
         PutRequest put => [Write(put.Key), .. OfLease(put.Lease, state, writes: true), .. put.PrevKv ? [Read(put.Key)] : (Need[])[]],
-        DeleteRangeRequest { Key: var key, RangeEnd: var end } delete => delete.PrevKv ? [Write(key, end), Read(key, end)] : [Write(key, end)],
+        DeleteRangeRequest { Key: var key, RangeEnd: var end } delete =>
+            delete.PrevKv ? [Write(key, end), Read(key, end)] : [Write(key, end)],
         TxnRequest txn => OfTxn(txn, state).DefaultIfEmpty(s_noKeys),
         LeaseRevokeRequest revoke => [new AnyUser(), .. OfLease(revoke.ID, state, writes: true)],
         LeaseKeepAliveRequest renewal => [new AnyUser(), .. OfLease(renewal.ID, state, writes: true)],
@@ -65,7 +67,8 @@ internal abstract record Need
         AuthUserGetRequest question => [new UserOrRoot(question.Name)],
         AuthRoleGetRequest question => [new RoleOrRoot(question.Role)],
         AuthenticateRequest or AuthStatusRequest => [],
-        LeaseGrantRequest or MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => [new AnyUser()],
+        LeaseGrantRequest or MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } =>
+            [new AnyUser()],
         _ => [new RoleOrRoot(Access.Root)],
     };
 

@@ -8,7 +8,8 @@ using Google.Protobuf;
 
 namespace Etcd.Simulation.Rights;
 
-/// <summary>Keeps the model of rights in step with the log, and gives the <see cref="AccessJudge"/> every entry, response and event.</summary>
+/// <summary>Keeps the model of rights in step with the log, and gives the <see cref="AccessJudge"/> every entry, response and event.
+/// </summary>
 internal sealed class AccessChecker(World world)
 {
     private readonly List<Access> _states = [Access.Empty];
@@ -35,7 +36,8 @@ internal sealed class AccessChecker(World world)
 
     /// <summary>Notes what a member knows when a call reaches it.</summary>
     public OpenCall Begin(SimMember machine, Login who) =>
-        new(machine, who, machine.Ports!.ApiOptions!.AdmitsLegacyClients, (int)machine.Running!.AppliedIndex, (int)world.States.PublishedIndex, Tokens.Begin(machine, who));
+        new(machine, who, machine.Ports!.ApiOptions!.AdmitsLegacyClients, (int)machine.Running!.AppliedIndex,
+            (int)world.States.PublishedIndex, Tokens.Begin(machine, who));
 
     /// <returns>The token's credentials if the call was a login.</returns>
     public Login? End(OpenCall call, IMessage request, IMessage? response, EtcdError? error)
@@ -115,7 +117,8 @@ internal sealed class AccessChecker(World world)
 
     /// <summary>The log has only a hash, so the few passwords that clients use are tried.</summary>
     private static string PasswordOf(string plain, string hash) => hash.Length == 0 ? plain
-        : Array.Find(RandomRights.Passwords, password => BCrypt.Net.BCrypt.Verify(password, Encoding.ASCII.GetString(Convert.FromBase64String(hash))))
+        : Array.Find(RandomRights.Passwords, password =>
+            BCrypt.Net.BCrypt.Verify(password, Encoding.ASCII.GetString(Convert.FromBase64String(hash))))
             ?? "none that a client has sent";
 }
 

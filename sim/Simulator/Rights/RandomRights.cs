@@ -21,7 +21,8 @@ internal readonly record struct Drawn(string Method, IMessage Request)
     }
 }
 
-/// <summary>Draws the requests that put rights to the test. Permissions and requests use the same few keys, so each key is an edge.</summary>
+/// <summary>Draws the requests that put rights to the test. Permissions and requests use the same few keys, so each key is an edge.
+/// </summary>
 /// <param name="now">The newest state.</param>
 internal sealed class RandomRights(SimRandom chance, Func<Moment> now)
 {

@@ -236,7 +236,10 @@ internal sealed class ClusterRun
         _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(5), Failed);
         _scheduler.RunUntil(deadline, () => Failed() || HasSettled());
         if (!Failed() && !HasSettled() && !_world.HasStrandedLastVoter)
-            _world.Findings.Add("no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
+        {
+            _world.Findings.Add(
+                "no recovery", $"after {s_patience.TotalSeconds} s without faults: {string.Join("; ", _world.Members.Select(Describe))}");
+        }
     }
 
     /// <summary>Waits until one leader has led long enough for all leases to end. It may first hand over to a fitter member.</summary>

@@ -122,7 +122,8 @@ public sealed class Callers(IMember member)
         for (int attempt = 1; ; attempt++)
         {
             ApplyResult result = await ProposeAsync(call, kind, request, identity);
-            bool isOvertaken = result.Error == EtcdError.AuthOldRevision || (result.Error == EtcdError.UserEmpty && identity == Identity.None);
+            bool isOvertaken =
+                result.Error == EtcdError.AuthOldRevision || (result.Error == EtcdError.UserEmpty && identity == Identity.None);
             if (!isOvertaken || attempt == MaxAttempts)
                 return result;
             AuthView view = member.Auth.Current;

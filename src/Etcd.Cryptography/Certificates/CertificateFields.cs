@@ -92,7 +92,8 @@ internal sealed class CertificateFields
     }
 
     /// <summary>Go takes no number above 31 bits in an object identifier, which excludes those made from a UUID.</summary>
-    public static bool IsReadableType(string type) => Array.TrueForAll(type.Split('.'), static number => int.TryParse(number, provider: null, out _));
+    public static bool IsReadableType(string type) =>
+        Array.TrueForAll(type.Split('.'), static number => int.TryParse(number, provider: null, out _));
 
     public static string ReadType(AsnReader reader) => reader.ReadObjectIdentifier() is var type && IsReadableType(type)
         ? type

@@ -26,7 +26,8 @@ public static class CertificateFiles
             NoPem, "does not contain a certificate: name the PEM file of the CA that issues the certificates of the other side");
     }
 
-    /// <summary>Loads one certificate, and looks at every part of it that we use: the framework would find damage only when asked.</summary>
+    /// <summary>Loads one certificate, and looks at every part of it that we use: the framework would find damage only when asked.
+    /// </summary>
     public static bool TryLoad(ReadOnlySpan<byte> der, [NotNullWhen(true)] out X509Certificate2? certificate)
     {
         certificate = null;

@@ -16,7 +16,8 @@ public static class CertificateSignatures
     /// <summary>Whether a key has made the signature, also with SHA-1. It does not ask whether the key may sign.</summary>
     /// <param name="signed">A certificate or a signing request, which have the same outer form.</param>
     /// <param name="publicKey">SubjectPublicKeyInfo.</param>
-    /// <exception cref="UnsupportedKeyException">This machine lacks the algorithm. False would report a good signature as forged.</exception>
+    /// <exception cref="UnsupportedKeyException">This machine lacks the algorithm. False would report a good signature as forged.
+    /// </exception>
     public static bool IsSignedBy(ReadOnlyMemory<byte> signed, ReadOnlyMemory<byte> publicKey)
     {
         try
@@ -50,7 +51,8 @@ public static class CertificateSignatures
         }
     }
 
-    private static string? Verify(ReadOnlySpan<byte> data, ReadOnlyMemory<byte> identifier, byte[] signature, ReadOnlyMemory<byte> publicKey)
+    private static string? Verify(
+        ReadOnlySpan<byte> data, ReadOnlyMemory<byte> identifier, byte[] signature, ReadOnlyMemory<byte> publicKey)
     {
         AsnReader fields = Open(identifier);
         string algorithm = fields.ReadObjectIdentifier(), keyKind = Open(publicKey).ReadSequence().ReadObjectIdentifier();
@@ -125,7 +127,8 @@ public static class CertificateSignatures
         }
     }
 
-    private static string? CheckRsa(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, HashAlgorithmName hash, bool isPss)
+    private static string? CheckRsa(
+        ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, HashAlgorithmName hash, bool isPss)
     {
         using RSA key = RSA.Create();
         key.ImportSubjectPublicKeyInfo(publicKey, out _);
@@ -143,7 +146,8 @@ public static class CertificateSignatures
         return key.VerifyData(data, signature, hash, DSASignatureFormat.Rfc3279DerSequence) ? null : "x509: ECDSA verification failure";
     }
 
-    private static string? CheckWithOpenSsl(ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, OpenSslAlgorithm algorithm)
+    private static string? CheckWithOpenSsl(
+        ReadOnlySpan<byte> data, byte[] signature, ReadOnlySpan<byte> publicKey, OpenSslAlgorithm algorithm)
     {
         using var key = OpenSslKey.FromPublic(algorithm, publicKey);
         return key.Verify(data, signature) ? null : $"x509: {algorithm.Name} verification failure";

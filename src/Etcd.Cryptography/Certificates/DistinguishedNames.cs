@@ -65,7 +65,8 @@ public static class DistinguishedNames
 
     /// <inheritdoc cref="Format(ReadOnlyMemory{byte})" path="/summary"/>
     public static string Format(IEnumerable<NamePart> parts) =>
-        string.Join(',', parts.Where(static part => part.Text is not null).Reverse().Select(static part => $"{WordFor(part.Type)}={part.Text}"));
+        string.Join(
+            ',', parts.Where(static part => part.Text is not null).Reverse().Select(static part => $"{WordFor(part.Type)}={part.Text}"));
 
     /// <exception cref="RefusedCertificateException">A part is not text of the kind that it claims to be.</exception>
     internal static void Check(ReadOnlyMemory<byte> name)

@@ -23,7 +23,8 @@ public static class HostNames
         return parts.Length == 4 && Array.TrueForAll(parts, IsOctet) && IPAddress.TryParse(text, out address);
     }
 
-    /// <summary>Whether Go asks a resolver for it. The C library would also take an empty name, <c>127.1</c>, and one with a zero byte.</summary>
+    /// <summary>Whether Go asks a resolver for it. The C library would also take an empty name, <c>127.1</c>, and one with a zero byte.
+    /// </summary>
     public static bool CanBeLookedUp(string name) => TryParseAddress(name, out _)
         || (IsHostName(name.EndsWith('.') ? name[..^1] : name, isPattern: false) && !IPAddress.TryParse(name.TrimEnd('.'), out _)
             && !name.All(static each => each is '.' or (>= '0' and <= '9')));

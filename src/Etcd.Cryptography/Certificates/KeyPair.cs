@@ -5,7 +5,8 @@ using Etcd.Cryptography.EncryptedKeys;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>What one side of a TLS connection shows of itself: the certificates of a file, in its order, and the key of the first.</summary>
+/// <summary>What one side of a TLS connection shows of itself: the certificates of a file, in its order, and the key of the first.
+/// </summary>
 /// <remarks>Immutable. A handshake keeps the pair that it began with, so nothing here is disposed by hand.</remarks>
 public sealed class KeyPair
 {

@@ -9,7 +9,8 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>Makes the framework's TLS show a chain as it is, with any key that we read (docs/adr/0035-any-chain-and-key-in-tls.md).</summary>
+/// <summary>Makes the framework's TLS show a chain as it is, with any key that we read (docs/adr/0035-any-chain-and-key-in-tls.md).
+/// </summary>
 /// <remarks>OpenSSL does the handshake, but the framework hands it only RSA keys, and ECDSA keys whose certificate has a usage for signing.
 /// For any other key, the context is made for a stand-in with a throwaway key, and its two OpenSSL objects are exchanged before anybody
 /// uses it. <see cref="SslStreamCertificateContext.TargetCertificate"/> stays the stand-in, which has the same subject and dates.</remarks>
@@ -81,7 +82,8 @@ public static partial class TlsContexts
             || X509_up_ref(certificate.Handle) != 1)
         {
             OpenSslKey.EVP_PKEY_free(key);
-            throw new CryptographicException($"cannot be used for TLS with .NET {Environment.Version}: use an RSA key, or ECDSA for signing");
+            throw new CryptographicException(
+                $"cannot be used for TLS with .NET {Environment.Version}: use an RSA key, or ECDSA for signing");
         }
         // Each handle owns one reference, before and after.
         X509_free(Exchange(shown, certificate.Handle));

@@ -6,7 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
 
-/// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with an old or unknown signature, or a short
+/// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with an old or unknown signature, or
+/// a short
 /// key, which under RHEL's policy FUTURE includes RSA 2048. Go shows it, and the other side decides.</summary>
 public static class WeakIdentity
 {
@@ -65,7 +66,8 @@ public static class WeakIdentity
         SystemCryptography.Current.UsesOpenSsl && (OpenSslLibrary.SecurityLevel > 3 || shown.Any(IsWeak));
 
     /// <summary>OpenSSL also refuses a key or a signature that it does not know, so only the usual ones count as strong.</summary>
-    private static bool IsWeak(X509Certificate2 certificate) => !HasStrongKey(certificate) || !IsStrong(certificate.SignatureAlgorithm.Value);
+    private static bool IsWeak(X509Certificate2 certificate) =>
+        !HasStrongKey(certificate) || !IsStrong(certificate.SignatureAlgorithm.Value);
 
     /// <summary>RSA or ECDSA with SHA-256, SHA-384 or SHA-512, or what <see cref="OpenSslAlgorithm"/> has on this machine.</summary>
     private static bool IsStrong(string? algorithm) => OpenSslAlgorithm.Find(algorithm)?.IsSupported ?? algorithm

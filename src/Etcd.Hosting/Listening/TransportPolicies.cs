@@ -84,16 +84,24 @@ internal sealed class TransportPolicies : IDisposable
         return wrongPeerName;
     }
 
-    /// <summary>What may keep the others from reaching a member, as far as its own files can tell. They may have other CAs and rules.</summary>
+    /// <summary>What may keep the others from reaching a member, as far as its own files can tell. They may have other CAs and rules.
+    /// </summary>
     public static IEnumerable<HealthProblem> FindDoubts(ServerOptions options)
     {
         foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
             if (policy.ChainProblem is { } unsent)
-                yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate") { Cause = unsent.Message, Fix = unsent.Cure };
+            {
+                yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate")
+                {
+                    Cause = unsent.Message,
+                    Fix = unsent.Cure,
+                };
+            }
             // A managed member issues its certificates when it starts.
-            if (side.Side == TlsSide.Peer && options.CaDir.Length == 0 && NamesPeers(options) && policy.CheckOwnCertificate() is { } refusal)
+            if (side.Side == TlsSide.Peer
+                && options.CaDir.Length == 0 && NamesPeers(options) && policy.CheckOwnCertificate() is { } refusal)
             {
                 yield return new(HealthLevel.Warning, "would be rejected by peers that have the same CAs and settings")
                 {

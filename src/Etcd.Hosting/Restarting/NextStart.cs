@@ -244,7 +244,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
             TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
         DiscoverySetup.CheckFiles(next);
         // The other members keep their open connections, so they would notice only after a restart. Only the member knows for sure.
-        bool hasPeers = present is null ? IsRunning || TransportPolicies.NamesPeers(next) : present is { HadItsPeerName: true, HasPeers: true };
+        bool hasPeers =
+            present is null ? IsRunning || TransportPolicies.NamesPeers(next) : present is { HadItsPeerName: true, HasPeers: true };
         if (wrongPeerName is not null && hasPeers)
         {
             yield return new(

@@ -75,7 +75,8 @@ public sealed record KeySpec(string Algorithm, int Bits)
             case "rsa" or "ecdsa" or "ed25519" or MlDsaName:
                 return;
             default:
-                throw Refused("invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\", \"ecdsa\", \"ed25519\" or \"ml-dsa\"");
+                throw Refused(
+                    "invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\", \"ecdsa\", \"ed25519\" or \"ml-dsa\"");
         }
     }
 

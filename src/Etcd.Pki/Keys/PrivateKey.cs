@@ -8,7 +8,8 @@ using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
-/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types, Ed25519 or ML-DSA.</summary>
+/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types, Ed25519 or ML-DSA.
+/// </summary>
 /// <remarks>Owns the key it was given. Not thread-safe: a server guards it or gives each request its own.</remarks>
 public sealed class PrivateKey : IDisposable
 {

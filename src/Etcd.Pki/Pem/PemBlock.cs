@@ -24,7 +24,8 @@ public sealed class PemBlock
         (block = PemItem.TryRead(text, out PemItem? item, out rest) ? new PemBlock(item) : null) is not null;
 
     /// <summary>All blocks of the text, in order.</summary>
-    public static IReadOnlyList<PemBlock> ReadAll(ReadOnlySpan<char> text) => [.. PemItem.ReadAll(text).Select(static item => new PemBlock(item))];
+    public static IReadOnlyList<PemBlock> ReadAll(ReadOnlySpan<char> text) =>
+        [.. PemItem.ReadAll(text).Select(static item => new PemBlock(item))];
 
     /// <summary>The block as text: 64 characters per line, a newline at the end.</summary>
     public static string Write(string label, ReadOnlySpan<byte> bytes) => PemEncoding.WriteString(label, bytes) + "\n";

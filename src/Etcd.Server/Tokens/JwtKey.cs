@@ -111,7 +111,8 @@ internal sealed class JwtKey
 
     private static JwtKey EdDsa(string method, byte[] publicPem, byte[] privatePem)
     {
-        OpenSslKey? privateKey = privatePem.Length == 0 ? null : Ed25519Key.FindPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key");
+        OpenSslKey? privateKey =
+            privatePem.Length == 0 ? null : Ed25519Key.FindPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key");
         OpenSslKey? publicKey = publicPem.Length == 0 ? null
             : PemItem.ReadAll(PemOf(publicPem)) is [var block, ..]
                 && System.Security.Cryptography.X509Certificates.PublicKey.CreateFromSubjectPublicKeyInfo(block.Bytes, out _).Oid.Value
@@ -146,7 +147,8 @@ internal sealed class JwtKey
         byte[] der = PemItem.ReadAll(PemOf(pem))[0].Bytes;
         if (CertificateFiles.TryLoad(der, out X509Certificate2? certificate))
             der = certificate.PublicKey.ExportSubjectPublicKeyInfo();
-        return Succeeds(() => key.ImportSubjectPublicKeyInfo(der, out _)) || (key is RSA rsa && Succeeds(() => rsa.ImportRSAPublicKey(der, out _)))
+        return Succeeds(() => key.ImportSubjectPublicKeyInfo(der, out _))
+            || (key is RSA rsa && Succeeds(() => rsa.ImportRSAPublicKey(der, out _)))
             ? key
             : Import<TKey>(pem, kind);
 
@@ -167,7 +169,8 @@ internal sealed class JwtKey
     private static string PemOf(byte[] content)
     {
         string text = PemItem.Tidy(TextFile.DecodePem(content));
-        return PemItem.TryRead(text, out _, out _) ? text : throw new BootException(NotPem, "--auth-token: pub-key and priv-key are PEM files");
+        return PemItem.TryRead(text, out _, out _) ? text
+            : throw new BootException(NotPem, "--auth-token: pub-key and priv-key are PEM files");
     }
 
     private static BootException WrongKind(string kind) =>

@@ -14,7 +14,8 @@ namespace Etcd.Tls.Framework;
 /// <summary>Handshakes by the framework's own TLS, where there is no OpenSSL 3: the same rules, but a refused caller sees the connection end
 /// without an alert.</summary>
 internal sealed class SslStreamHandshake(
-    WatchedFiles<KeyPair> identity, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites, bool hasChosenSuites, TlsVersions versions) : IHandshake
+    WatchedFiles<KeyPair> identity, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites, bool hasChosenSuites,
+    TlsVersions versions) : IHandshake
 {
     public async ValueTask<HandshakeResult> RunAsync(IDuplexPipe transport, PipeOptions inputOptions, FirstBytes first, bool speaksHttp2, CancellationToken cancellationToken)
     {

@@ -63,7 +63,8 @@ internal sealed class IdentityReader(
             if (!AllowsTls13 && OpenSslAlgorithm.Find(pair.Certificate.PublicKey.Oid.Value) is { IsMlDsa: true } algorithm)
             {
                 throw certFile.Refuse(
-                    $"tls: {algorithm.Name} certificates need TLS 1.3", "has such a key: remove --tls-max-version, or use an ECDSA or RSA key");
+                    $"tls: {algorithm.Name} certificates need TLS 1.3",
+                    "has such a key: remove --tls-max-version, or use an ECDSA or RSA key");
             }
             // A key store can fail. That must show when the files are read, and not in each handshake.
             if (SystemCryptography.Current.KeyStorage != TlsKeyStorage.Memory)

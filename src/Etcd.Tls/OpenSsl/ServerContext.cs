@@ -33,7 +33,8 @@ internal sealed unsafe class ServerContext : IDisposable
     /// <param name="verifier">Judges client certificates; null if none are asked for.</param>
     /// <exception cref="TlsConfigException">OpenSSL refuses the key, the certificate or the suites.</exception>
     public ServerContext(
-        KeyPair identity, AuthorityBundle? authorities, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites, TlsVersions versions, string certFlag, DateTimeOffset createdAt)
+        KeyPair identity, AuthorityBundle? authorities, CertificateVerifier? verifier, IReadOnlyList<CipherSuiteName> suites,
+        TlsVersions versions, string certFlag, DateTimeOffset createdAt)
     {
         (Identity, Authorities, Verifier, CreatedAt) = (identity, authorities, verifier, createdAt);
         Handle = new SslContextHandle(LibSsl.SSL_CTX_new_ex(HandshakeLibrary.Context, 0, LibSsl.TLS_server_method()));

@@ -60,5 +60,6 @@ internal sealed class ServerContexts(
         }
     }
 
-    private ServerContext New(KeyPair mine, AuthorityBundle? trusted) => new(mine, trusted, verifier, suites, versions, certFlag, clock.GetUtcNow());
+    private ServerContext New(KeyPair mine, AuthorityBundle? trusted) =>
+        new(mine, trusted, verifier, suites, versions, certFlag, clock.GetUtcNow());
 }

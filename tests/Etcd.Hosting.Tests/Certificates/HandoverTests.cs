@@ -39,7 +39,8 @@ public sealed class HandoverTests
             authority = ClusterAuthority.Parse(authority.ToText());
             bundles.Add(authority.ClientBundle);
             Assert.Equal(
-                (generation, CaKind.Listed, generation - 1), (authority.Current.Generation, authority.Current.Kind, authority.Bridge.Count));
+                (generation, CaKind.Listed, generation - 1),
+                (authority.Current.Generation, authority.Current.Kind, authority.Bridge.Count));
             Assert.All([.. bundles, company.RootPem], bundle => Assert.Empty(Rejections(authority, bundle)));
         }
         Assert.Single(bundles.Select(static bundle => CaNames.LineageOf(CertificateReader.ReadAll(bundle)[0])).Distinct());
@@ -64,7 +65,8 @@ public sealed class HandoverTests
         File.SetLastWriteTimeUtc(folder.Combine("ca.pem"), Now.UtcDateTime);
         AuthorityFolder.FinishWrite(folder.Path, authority, ManagedFiles.Real);
         Assert.Equal(
-            (text, Now.UtcDateTime), (File.ReadAllText(folder.Combine("rotation.pem")), File.GetLastWriteTimeUtc(folder.Combine("ca.pem"))));
+            (text, Now.UtcDateTime),
+            (File.ReadAllText(folder.Combine("rotation.pem")), File.GetLastWriteTimeUtc(folder.Combine("ca.pem"))));
         File.Delete(folder.Combine("company.pem"));
         AuthorityFolder.FinishWrite(folder.Path, authority, ManagedFiles.Real);
         Assert.True(File.Exists(folder.Combine("company.pem")));

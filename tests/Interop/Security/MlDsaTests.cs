@@ -32,7 +32,8 @@ public sealed class MlDsaTests : IDisposable
         Assert.Contains($"Peer signature type: mldsa{algorithm[^2..]}", shown, StringComparison.Ordinal);
         RealTool.Run(RealTool.Require("etcdctl", "etcd-client"), [$"--endpoints=https://{server.Endpoint}", "--insecure-skip-tls-verify",
             "--command-timeout=500ms", "get", "k"]);
-        server.LastRun.WaitUntil(() => server.Log.Contains($"the key is {algorithm}", StringComparison.Ordinal), "Go's client is not explained");
+        server.LastRun.WaitUntil(
+            () => server.Log.Contains($"the key is {algorithm}", StringComparison.Ordinal), "Go's client is not explained");
     }
 
     [Fact]
@@ -40,7 +41,8 @@ public sealed class MlDsaTests : IDisposable
     {
         IssueAll("ML-DSA-44", "seed-only");
         using EtcdProcess old = Member(), limited = Member("--tls-max-version", "TLS1.2");
-        old.Wrapper = ["env", $"LD_LIBRARY_PATH={RealTool.RequireLibrary("openssl-1.1", "libssl.so.1.1")}", "DOTNET_OPENSSL_VERSION_OVERRIDE=1.1"];
+        old.Wrapper =
+            ["env", $"LD_LIBRARY_PATH={RealTool.RequireLibrary("openssl-1.1", "libssl.so.1.1")}", "DOTNET_OPENSSL_VERSION_OVERRIDE=1.1"];
         limited.Wrapper = WithNewOpenSsl;
 
         Assert.NotEqual(0, old.RunToEnd());
@@ -60,7 +62,8 @@ public sealed class MlDsaTests : IDisposable
     }
 
     private ToolResult Put(EtcdProcess server, string pair) => RealTool.Run(WithNewOpenSsl[0], [
-        WithNewOpenSsl[1], OurProgram.Native("etcdctl"), $"--endpoints=https://{server.Endpoint}", "--cacert=root.pem", $"--cert={pair}.pem",
+        WithNewOpenSsl[1], OurProgram.Native("etcdctl"), $"--endpoints=https://{server.Endpoint}", "--cacert=root.pem",
+        $"--cert={pair}.pem",
         $"--key={pair}.key", "put", "k", "v"], directory: _folder.Path);
 
     private void IssueAll(string algorithm, string form)

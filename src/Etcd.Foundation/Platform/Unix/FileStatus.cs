@@ -45,7 +45,8 @@ public readonly unsafe record struct FileStatus(uint UserId, int Mode)
     /// <returns>Null if it is not there, or the system does not say.</returns>
     public static (ulong Device, ulong Inode)? IdentityOf(string path) => IdentityOf(CurrentDirectory, path, 0);
 
-    /// <summary>What changes with each write to a file, or when its path leads to another, also if the size and the date are kept.</summary>
+    /// <summary>What changes with each write to a file, or when its path leads to another, also if the size and the date are kept.
+    /// </summary>
     /// <returns>Null if it is not there, or the system does not say.</returns>
     public static (ulong Inode, long Bytes, DateTime ChangedAt)? VersionOf(string path)
     {
@@ -53,7 +54,8 @@ public readonly unsafe record struct FileStatus(uint UserId, int Mode)
         byte* status = stackalloc byte[StatusBytes];
         if (!Os.IsLinux || LinuxLibc.statx(CurrentDirectory, path, 0, BasicFields, status) != 0)
             return null;
-        long ticks = (*(long*)(status + ChangeSecondsOffset) * TimeSpan.TicksPerSecond) + (*(uint*)(status + ChangeNanosecondsOffset) / 100);
+        long ticks =
+            (*(long*)(status + ChangeSecondsOffset) * TimeSpan.TicksPerSecond) + (*(uint*)(status + ChangeNanosecondsOffset) / 100);
         return (*(ulong*)(status + InodeOffset), *(long*)(status + SizeOffset), DateTime.UnixEpoch.AddTicks(ticks));
     }
 

@@ -85,10 +85,10 @@ public sealed class CallerTests
     [OnlyOn(OsKind.Linux, "certificates with keys that the system cannot load")]
     public void Verify_KeyThatGoDoesNotTake_IsRejected(string algorithm, string parameters, string key, string error) =>
         Expect(error, new Traits
-    {
-        PublicKey = new(new Oid(algorithm), parameters.Length == 0 ? null : new(Convert.FromHexString(parameters)),
+        {
+            PublicKey = new(new Oid(algorithm), parameters.Length == 0 ? null : new(Convert.FromHexString(parameters)),
             new(Convert.FromHexString(key))),
-    });
+        });
 
     [Fact]
     public void Read_BmpStringWithSurrogates_IsNotValid() =>

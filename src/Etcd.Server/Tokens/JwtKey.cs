@@ -113,12 +113,8 @@ internal sealed class JwtKey
     {
         OpenSslKey? privateKey =
             privatePem.Length == 0 ? null : Ed25519Key.FindPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key");
-        OpenSslKey? publicKey = publicPem.Length == 0 ? null
-            : PemItem.ReadAll(PemOf(publicPem)) is [var block, ..]
-                && System.Security.Cryptography.X509Certificates.PublicKey.CreateFromSubjectPublicKeyInfo(block.Bytes, out _).Oid.Value
-                    == OpenSslAlgorithm.Ed25519.Oid
-                ? OpenSslKey.FromPublic(OpenSslAlgorithm.Ed25519, block.Bytes)
-                : throw WrongKind("Ed25519 public key");
+        OpenSslKey? publicKey =
+            publicPem.Length == 0 ? null : Ed25519Key.FindPublic(PemOf(publicPem)) ?? throw WrongKind("Ed25519 public key");
         string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
         OpenSslKey verifier = privateKey ?? publicKey!;
         return new JwtKey(method, privateKey is null ? null : text => privateKey.Sign(text), (text, signature) => verifier.Verify(text, signature))

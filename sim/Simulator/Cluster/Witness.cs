@@ -21,6 +21,7 @@ internal sealed class Witness(World world, SimMember machine)
     private readonly ExpiryChecker _expiries = new(world, machine);
     private (Server.Member? Member, ulong Index) _published;
     private ulong _lastApplied, _acknowledgedTerm;
+    private long _lastAppliedAt;
     private int _acknowledgements, _batches, _syncsUntilDiskCheck;
 
     public DiskChecker Disk => _disk;
@@ -101,9 +102,11 @@ internal sealed class Witness(World world, SimMember machine)
             _batches = 0; // The state was loaded from files, or has other members.
         if (entry.Index != _lastApplied + 1)
             world.Rights.Tokens.SkippedEntries(machine);
+        // A member can be preempted in the middle of an entry.
+        long now = machine.Clock!.GetTimestamp(), began = world.Plan.Preempts ? _lastAppliedAt : now;
         if (world.Plan.ChangesUsers && result.Error is null && StateChecker.ReadLogged(entry)?.Authenticate is { } login)
-            world.Rights.Tokens.Applied(machine, login.SimpleToken);
-        _lastApplied = entry.Index;
+            world.Rights.Tokens.Applied(machine, login.SimpleToken, began);
+        (_lastApplied, _lastAppliedAt) = (entry.Index, now);
         if (entry.Type == EntryType.ConfChange)
             _disk.CheckMembershipChange(entry);
         if (!machine.HasWrongData)

@@ -42,7 +42,10 @@ internal sealed class AccessChecker(World world)
     /// <returns>The token's credentials if the call was a login.</returns>
     public Login? End(OpenCall call, IMessage request, IMessage? response, EtcdError? error)
     {
-        Login who = call.Who with { Alive = call.Use.End(isAccepted: error is null && UsesTheToken(call, request)) };
+        Verdict alive = call.Use.End(isAccepted: error is null && UsesTheToken(call, request));
+        // As in Go, a promotion is forwarded with its token, which the leader may have forgotten.
+        bool isForwarded = request is MemberPromoteRequest && call.Who.Token is not null;
+        Login who = call.Who with { Alive = isForwarded && alive == Verdict.Allowed ? Verdict.Either : alive };
         if (!world.Plan.ChangesUsers)
             return null;
         // Each member judges tokens by itself, and these two errors tell a client to log in again.

@@ -14,10 +14,11 @@ internal sealed class TokenLives
     private readonly Dictionary<string, (DateTimeOffset Earliest, DateTimeOffset Latest)> _signedEnds = [];
 
     /// <param name="letters">The random half of the token.</param>
-    public void Applied(SimMember machine, string letters)
+    /// <param name="began">The earliest time at which the member may have made the token.</param>
+    public void Applied(SimMember machine, string letters, long began)
     {
         SimpleLife life = LifeOf(machine, letters);
-        life.SurelyUsed = life.PerhapsUsed = machine.Clock!.GetTimestamp();
+        (life.SurelyUsed, life.PerhapsUsed) = (began, machine.Clock!.GetTimestamp());
     }
 
     /// <summary>A snapshot may stand for changes that have ended any token.</summary>

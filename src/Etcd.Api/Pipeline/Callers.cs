@@ -76,8 +76,9 @@ public sealed class Callers(IMember member)
     /// <param name="request">It must have passed a reader that rejects fields of the wrong type.</param>
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
-        ValueTask<Identity> identity = ResolveAsync(call);
-        return identity.IsCompletedSuccessfully && !MayGetOld(call) && !NeedsRevision(call, kind)
+        AuthView view = member.Auth.Current;
+        ValueTask<Identity> identity = ResolveAsync(call, view);
+        return identity.IsCompletedSuccessfully && !MayGetOld(call, view) && !NeedsRevision(call, kind)
             ? ProposeAsync(call, kind, request, identity.Result)
             : ProposeAtRevisionAsync(call, kind, request, identity);
     }
@@ -102,8 +103,8 @@ public sealed class Callers(IMember member)
 
     /// <summary>Whether the caller may be another when its entry is applied: a token has a revision, and credentials are not looked at
     /// while authentication is off.</summary>
-    private static bool MayGetOld(Call call) => call.Caller is { } caller
-        ? caller.Proof == Credentials.Token
+    private static bool MayGetOld(Call call, AuthView view) => view.Enabled
+        ? call.Caller is { Proof: Credentials.Token }
         : call.Connection is { CertificateNamesUser: true, ClientCertificate: not null } || TokenOf(call) is not null;
 
     /// <summary>Older releases overlook some of the rights that a transaction needs, but all reject an old revision.</summary>

@@ -37,7 +37,7 @@ internal sealed class AccessChecker(World world)
     /// <summary>Notes what a member knows when a call reaches it.</summary>
     public OpenCall Begin(SimMember machine, Login who) =>
         new(machine, who, machine.Ports!.ApiOptions!.AdmitsLegacyClients, (int)machine.Running!.AppliedIndex,
-            (int)world.States.PublishedIndex, Tokens.Begin(machine, who));
+            (int)world.States.PublishedIndex, Tokens.Begin(machine, who), machine.Running.HasLeader);
 
     /// <returns>The token's credentials if the call was a login.</returns>
     public Login? End(OpenCall call, IMessage request, IMessage? response, EtcdError? error)
@@ -51,6 +51,9 @@ internal sealed class AccessChecker(World world)
         // Each member judges tokens by itself, and these two errors tell a client to log in again.
         EtcdError? denial = AccessJudge.FindDenial(error?.Message);
         bool isLocal = AccessJudge.IsCheckedLocally(request) || denial == EtcdError.AuthOldRevision || denial == EtcdError.InvalidAuthToken;
+        // As in Go, a member without a leader denies a change of members by what it knows.
+        isLocal |= denial is not null && (!call.HadLeader || call.Machine.Running is not { HasLeader: true })
+            && request is MemberAddRequest or MemberRemoveRequest or MemberUpdateRequest or MemberPromoteRequest or DowngradeRequest;
         bool isOpen = call.AdmitsLegacyClients && AccessJudge.IsOpenToLegacyClients(request) && error != EtcdError.PermissionDenied;
         int first = isLocal ? call.Applied : call.Published;
         Check(call, first, during => AccessJudge.JudgeCall(during, isOpen ? Login.Root : who, request, response, error));
@@ -127,4 +130,5 @@ internal sealed class AccessChecker(World world)
 
 /// <param name="Applied">The member's own index when the call reached it.</param>
 /// <param name="Published">The cluster's index at that time.</param>
-internal sealed record OpenCall(SimMember Machine, Login Who, bool AdmitsLegacyClients, int Applied, int Published, TokenUse Use);
+internal sealed record OpenCall(
+    SimMember Machine, Login Who, bool AdmitsLegacyClients, int Applied, int Published, TokenUse Use, bool HadLeader);

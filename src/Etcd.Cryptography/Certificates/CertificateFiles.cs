@@ -72,6 +72,9 @@ public static class CertificateFiles
                 _ => null,
             };
         }
+        // The key stores of other systems also reject sound keys.
+        if (!SystemCryptography.Current.UsesOpenSsl)
+            return;
         using RSA? rsa = certificate.GetRSAPublicKey();
         using ECDsa? ecdsa = certificate.GetECDsaPublicKey();
     }

@@ -87,8 +87,20 @@ public sealed class KeyPair
                 $"is not the key of {certificateFile.Path} (subject {DistinguishedNames.Format(chain[0].SubjectName.RawData)}): name the key "
                 + "that was made together with that certificate, or issue the certificate again for this key");
         }
-        // .NET cannot write an RSA key that has more than two primes.
-        return new KeyPair(chain, key is RSA ? der : key.ExportPkcs8PrivateKey(), keyFile, keys) { Damage = damage };
+        return new KeyPair(chain, Rewrite(key, der), keyFile, keys) { Damage = damage };
+    }
+
+    /// <summary>OpenSSL reads fewer forms than Go. .NET cannot write an RSA key with more than two primes, which stays as it is.</summary>
+    private static byte[] Rewrite(AsymmetricAlgorithm key, byte[] der)
+    {
+        try
+        {
+            return key.ExportPkcs8PrivateKey();
+        }
+        catch (CryptographicException) when (key is RSA)
+        {
+            return der;
+        }
     }
 
     private static PemItem[] FindCertificates(PemFile file, PemFile keyFile)

@@ -74,6 +74,7 @@ internal static class MakeMirrorCommand
                 flags.IsOn("dest-insecure-transport"), SkipsVerification: false)
             {
                 KeyPasswordFile = invocation.Globals.Text("key-password-file"),
+                Flags = ("--dest-cert", "--dest-key", "--dest-cacert"),
             },
             AuthToken = null,
             IsMirrorDestination = true,

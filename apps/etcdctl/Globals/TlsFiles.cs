@@ -15,6 +15,9 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     /// <summary>Has the password of <see cref="Key"/>, if that is encrypted.</summary>
     public string KeyPasswordFile { get; init; } = "";
 
+    /// <summary>The flags that errors name.</summary>
+    public (string Cert, string Key, string CaCert) Flags { get; init; } = ("--cert", "--key", "--cacert");
+
     /// <exception cref="ExitException">A flag is set to an empty name.</exception>
     public static TlsFiles From(FlagSet flags)
     {
@@ -57,10 +60,10 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
             if (Cert.Length > 0)
             {
                 options.ClientCertificateContext =
-                    KeyPair.Read(Read("--cert", Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
+                    KeyPair.Read(Read(Flags.Cert, Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
             }
             CertificatePool? trusted =
-                CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read("--cacert", CaCert))) : null;
+                CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read(Flags.CaCert, CaCert))) : null;
             options.RemoteCertificateValidationCallback =
                 SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
             return WeakIdentity.Allow(options);
@@ -75,7 +78,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         ? throw Invocation.BadArguments(
             $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "
             + "start it, or run this on another member's machine")
-        : Read("--key", Key);
+        : Read(Flags.Key, Key);
 
     private static PemFile Read(string flag, string file)
     {

@@ -33,9 +33,10 @@ public sealed class V2TlsTests
         CommandScript.AssertSame(real, ours, Normalized);
     }
 
-    // Newer versions of Go name the failed step first, and our text also names the signer. Which of two places in Go's client sees the alert first
-    // is chance; one of them adds its own name.
+    // Newer versions of Go name the failed step first, and our text also names the signer or the file. Which of two places in Go's
+    // client sees the alert first is chance; one of them adds its own name.
     private static (int Code, string Output, string Error) Normalized(ToolResult result) => (result.Code, result.Output, string.Join('\n', result.Error.Split('\n')
         .Select(line => line.Replace("tls: failed to verify certificate: ", "", StringComparison.Ordinal)
-            .Replace("readLoopPeekFailLocked: ", "", StringComparison.Ordinal).Split(" (its issuer is")[0])));
+            .Replace("readLoopPeekFailLocked: ", "", StringComparison.Ordinal).Split(" (its issuer is")[0]
+            .Split(": --key-file=")[0])));
 }

@@ -119,6 +119,7 @@ internal static class V2Connections
             domain, IsInsecureTransport: false, SkipsVerification: false)
         {
             KeyPasswordFile = Setting(run, "key-password-file", "ETCDCTL_KEY_PASSWORD_FILE"),
+            Flags = ("--cert-file", "--key-file", "--ca-file"),
         }.Load();
     }
 

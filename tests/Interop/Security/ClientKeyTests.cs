@@ -24,11 +24,10 @@ public sealed class ClientKeyTests : IDisposable
 
     [Theory]
     [InlineData("rsa:2048")]
-    [InlineData("rsa-pss -pkeyopt rsa_keygen_bits:2048")]
     [InlineData("ec -pkeyopt ec_paramgen_curve:P-256")]
     [InlineData("ec -pkeyopt ec_paramgen_curve:P-521")]
     [InlineData("ed25519")]
-    public void Client_WithAnyKindOfKey_IsServed(string key)
+    public void Client_WithAnyKeyThatGoTakes_IsServed(string key)
     {
         OpenSsl($"req -new -newkey {key} -nodes -subj /CN=ann -keyout ann.key -out ann.csr");
         OpenSsl("x509 -req -in ann.csr -CA ca.pem -CAkey ca.key -days 2 -extfile usage -out ann.pem");

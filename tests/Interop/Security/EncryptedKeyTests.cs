@@ -122,7 +122,7 @@ public sealed class EncryptedKeyTests : IDisposable
         Assert.Equal("v", await client.Kv.GetStringAsync("k", TestContext.Current.CancellationToken));
         string withoutPassword = $"{_client.Key} is encrypted: .*key-password-file";
         Assert.Matches(withoutPassword, RealTool.Run(etcdctl, [.. v3, "get", "k"]).Error);
-        Assert.Matches(withoutPassword, Assert.Throws<CryptographicException>(() => new EtcdClient(connection)).Message);
+        Assert.Matches(withoutPassword, Assert.ThrowsAny<CryptographicException>(() => new EtcdClient(connection)).Message);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Cryptography;
 
@@ -13,7 +14,6 @@ namespace Etcd.Cryptography;
 /// </code></remarks>
 public static class PrivateKeys
 {
-    private const string RsaOid = "1.2.840.113549.1.1.1", EcOid = "1.2.840.10045.2.1";
 
     private const string Readable =
         "only RSA, ECDSA (P-256, P-384, P-521), Ed25519 and ML-DSA keys in PKCS#1, PKCS#8 or SEC 1 form can be read";
@@ -41,8 +41,9 @@ public static class PrivateKeys
             byte[] key = fields.ReadOctetString();
             return algorithm.ReadObjectIdentifier() switch
             {
-                RsaOid => ReadRsa(key),
-                EcOid => ReadEc(Open(key), algorithm.HasData && IsOid(algorithm) ? algorithm.ReadObjectIdentifier() : null),
+                CertificateSignatures.RsaKey => ReadRsa(key),
+                CertificateSignatures.EcKey =>
+                    ReadEc(Open(key), algorithm.HasData && IsOid(algorithm) ? algorithm.ReadObjectIdentifier() : null),
                 var oid => OpenSslKey.FromPrivate(OpenSslAlgorithm.Find(oid) ?? throw new CryptographicException(), key),
             };
         }
@@ -81,8 +82,7 @@ public static class PrivateKeys
     }
 
     /// <summary>Like Go, it computes the public point, which a file may lack or have compressed, and takes a scalar with too many or too
-    /// few
-    /// leading zeros.</summary>
+    /// few leading zeros.</summary>
     private static ECDsa ReadEc(AsnReader fields, string? curve)
     {
         ReadOnlySpan<byte> scalar = fields.ReadOctetString().AsSpan().TrimStart((byte)0);

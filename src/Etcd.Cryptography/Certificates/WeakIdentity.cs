@@ -7,8 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>A certificate of our own that OpenSSL refuses to show at the machine's security level: one with an old or unknown signature, or
-/// a short
-/// key, which under RHEL's policy FUTURE includes RSA 2048. Go shows it, and the other side decides.</summary>
+/// a short key, which under RHEL's policy FUTURE includes RSA 2048. Go shows it, and the other side decides.</summary>
 public static class WeakIdentity
 {
     private const string RsaOid = "1.2.840.113549.1.1.1";

@@ -42,21 +42,24 @@ internal sealed class AccessChecker(World world)
     /// <returns>The token's credentials if the call was a login.</returns>
     public Login? End(OpenCall call, IMessage request, IMessage? response, EtcdError? error)
     {
-        Verdict alive = call.Use.End(isAccepted: error is null && UsesTheToken(call, request));
-        // As in Go, a promotion is forwarded with its token, which the leader may have forgotten.
-        bool isForwarded = request is MemberPromoteRequest && call.Who.Token is not null;
-        Login who = call.Who with { Alive = isForwarded && alive == Verdict.Allowed ? Verdict.Either : alive };
+        Login who = call.Who with { Alive = call.Use.End(isAccepted: error is null && UsesTheToken(call, request)) };
         if (!world.Plan.ChangesUsers)
             return null;
         // Each member judges tokens by itself, and these two errors tell a client to log in again.
         EtcdError? denial = AccessJudge.FindDenial(error?.Message);
         bool isLocal = AccessJudge.IsCheckedLocally(request) || denial == EtcdError.AuthOldRevision || denial == EtcdError.InvalidAuthToken;
-        // As in Go, a member without a leader denies a change of members by what it knows.
-        isLocal |= denial is not null && (!call.HadLeader || call.Machine.Running is not { HasLeader: true })
-            && request is MemberAddRequest or MemberRemoveRequest or MemberUpdateRequest or MemberPromoteRequest or DowngradeRequest;
         bool isOpen = call.AdmitsLegacyClients && AccessJudge.IsOpenToLegacyClients(request) && error != EtcdError.PermissionDenied;
         int first = isLocal ? call.Applied : call.Published;
-        Check(call, first, during => AccessJudge.JudgeCall(during, isOpen ? Login.Root : who, request, response, error));
+        string? Judge(Moment[] during) => AccessJudge.JudgeCall(during, isOpen ? Login.Root : who, request, response, error);
+        if (ExcuseFor(call, request, denial) is { } excuse && During(first) is [_, ..] strictly && Judge(strictly) is not null)
+        {
+            world.Excuses.Add(excuse);
+            if (excuse == Excuse.ForwardedToken)
+                who = who with { Alive = Verdict.Either };
+            else
+                first = call.Applied;
+        }
+        Check(call, first, Judge);
         if ((request, response) is not (AuthenticateRequest login, AuthenticateResponse { Token: var token }))
             return null;
         Access[] issuedIn = [.. _states.Skip(first).Distinct().Where(state => state.Execute(login)!.Error is null)];
@@ -70,6 +73,14 @@ internal sealed class AccessChecker(World world)
         Login who = call.Who with { Alive = call.Use.Judge() };
         Check(call, call.Applied, since => AccessJudge.JudgeWatch(since, who, watch, response));
     }
+
+    private static Excuse? ExcuseFor(OpenCall call, IMessage request, EtcdError? denial) => request switch
+    {
+        MemberPromoteRequest when denial == EtcdError.InvalidAuthToken => Excuse.ForwardedToken,
+        MemberAddRequest or MemberRemoveRequest or MemberUpdateRequest or MemberPromoteRequest or DowngradeRequest
+            when denial is not null && (!call.HadLeader || call.Machine.Running is not { HasLeader: true }) => Excuse.DeniedWithoutLeader,
+        _ => null,
+    };
 
     private Access Execute(Moment before, string user, IMessage request, EtcdError? error, bool isKnown)
     {

@@ -38,9 +38,17 @@ internal sealed record Excuse(string Name, string Condition, int CapPercent)
         "rebuilt without a model", "A rebuilt cluster's log does not begin with an empty store, so only its members are compared",
         CapPercent: 25);
 
+    public static Excuse ForwardedToken { get; } = new(
+        "forwarded token", "A denial. As in Go, a promotion goes to the leader with its token, which the leader may have forgotten",
+        CapPercent: 5);
+
+    public static Excuse DeniedWithoutLeader { get; } = new(
+        "denied without a leader", "A denial. As in Go, a member without a leader judges a change of members by its own state",
+        CapPercent: 5);
+
     public static IReadOnlyList<Excuse> All { get; } =
     [
         StrandedLastVoter, OrphanedTimeline, QuorumChanged, UndecidedHistory, RepeatedRequestId, HalfAppliedLease, ForgottenCheckpoint,
-        RebuiltWithoutModel,
+        RebuiltWithoutModel, ForwardedToken, DeniedWithoutLeader,
     ];
 }

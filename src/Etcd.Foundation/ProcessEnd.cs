@@ -1,5 +1,8 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation;
@@ -24,6 +27,7 @@ public static class ProcessEnd
     private static AutoResetEvent? s_deadlineMoved;
     private static long s_deadline = long.MaxValue; // By Environment.TickCount64.
     private static long s_fullHeapBytes;
+    private static volatile byte[]? s_lastLine; // It is encoded in advance, because a process that hangs may be unable to allocate.
 
     /// <summary>Raised before an orderly exit, also one by <see cref="BySignal"/>.</summary>
     public static event Action? Exiting;
@@ -38,6 +42,7 @@ public static class ProcessEnd
             return;
         s_exit = new HardExit();
         s_deadlineMoved = new AutoResetEvent(initialState: false);
+        NoteStep(null);
         ReadHeapLimit();
         AppDomain.CurrentDomain.ProcessExit += static (_, _) => RaiseExiting();
         AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfOutOfMemory(thrown);
@@ -96,6 +101,17 @@ public static class ProcessEnd
             Thread.Sleep(s_signalDelivery);
     }
 
+    /// <summary>Records the step of a stop that begins, so that the last line of a process that hangs can name it.</summary>
+    /// <param name="step">Null when the stop is complete.</param>
+    internal static void NoteStep(string? step)
+    {
+        if (s_exit is null)
+            return;
+        string field = step is null ? "" : $",\"step\":\"{JsonEncodedText.Encode(step, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+        s_lastLine = Encoding.UTF8.GetBytes(
+            $$"""{"level":"fatal","caller":"etcd","msg":"the process did not stop in time and is ended"{{field}}}""" + "\n");
+    }
+
     /// <summary>A request handler that catches the exception would go on in a process where the next allocation fails, too. The same
     /// exception also says that one array would be too long; then there is room on the heap, and only essential work ends the
     /// process.</summary>
@@ -130,7 +146,6 @@ public static class ProcessEnd
                 break;
             s_deadlineMoved!.WaitOne((int)Math.Min(left, FeedMilliseconds));
         }
-        s_exit.Exit(
-            BrokenStatus, "{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
+        s_exit.Exit(BrokenStatus, s_lastLine);
     }
 }

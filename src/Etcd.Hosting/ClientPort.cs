@@ -33,18 +33,17 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         _isOpen = true;
     }
 
-    public async ValueTask CloseAsync()
+    /// <summary>Has the owner's stop close the port. It runs these steps from the last to the first.</summary>
+    public void CloseWith(Lifetime owner)
     {
-        // A member that has stopped by itself rejects every call, so its clients must leave before the wait for the watches.
-        if (member.Cluster.Current.Members.Count > 1)
-            await DrainAsync();
-        // Responses that never end by themselves go first, or the listeners would wait for them.
-        await api.EndWaitingRequestsAsync();
+        owner.AwaitOnStop(host.DisposeAsync);
+        owner.AwaitOnStop(StopHostAsync);
         if (console is not null)
-            await console.DisposeAsync();
-        using var limit = new CancellationTokenSource(requestTimeout);
-        await host.StopAsync(EtcdError.Stopped, limit.Token);
-        await host.DisposeAsync();
+            owner.AwaitOnStop(console.DisposeAsync);
+        // Responses that never end by themselves go first, or the listeners would wait for them.
+        owner.AwaitOnStop(() => new ValueTask(api.EndWaitingRequestsAsync()));
+        // A member that has stopped by itself rejects every call, so its clients must leave before the wait for the watches.
+        owner.AwaitOnStop(() => member.Cluster.Current.Members.Count > 1 ? new ValueTask(DrainAsync()) : default, "draining clients");
     }
 
     /// <summary>Sends the clients away, if the port is open. Watches go on meanwhile. When they end, their clients already know that they
@@ -61,5 +60,11 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         {
             await Task.Delay(s_poll);
         }
+    }
+
+    private async ValueTask StopHostAsync()
+    {
+        using var limit = new CancellationTokenSource(requestTimeout);
+        await host.StopAsync(EtcdError.Stopped, limit.Token);
     }
 }

@@ -99,7 +99,7 @@ internal sealed class ServerPorts(
         ManagedCertificates? certificates = managed is null ? null : new ManagedCertificates(managed.Member);
         await peers.ListenAsync(run, certificates, managed?.Admission, (services as PodServices)?.Admission);
         _clients = NewClientPort(certificates, managed?.Inviter);
-        run.Lifetime.AwaitOnStop(_clients.CloseAsync);
+        _clients.CloseWith(run.Lifetime);
         run.Lifetime.AwaitOnStop(run.Member.ResignAsync); // While clients are still served.
     }
 

@@ -579,7 +579,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private void Run(IOwnerLoop loop, Action step)
     {
         loop.Start(step);
-        _lifetime.OnStop(loop.Stop);
+        _lifetime.OnStop(loop.Stop, $"loop of {step.Target?.GetType().Name}");
     }
 
     private void Tick()

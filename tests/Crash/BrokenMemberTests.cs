@@ -8,6 +8,8 @@ namespace Crash;
 /// <summary>A member that cannot go on exits, whatever hangs in it, and its exit code makes a supervisor start it again.</summary>
 public sealed class BrokenMemberTests
 {
+    private const string Forever = "sleep(600000)";
+
     private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries that fail to be applied, alone and while another part of the member does not answer.</summary>
@@ -18,17 +20,28 @@ public sealed class BrokenMemberTests
     [InlineData("raftBeforeAdvance")]
     public async Task EntryCannotBeApplied_WhateverHangs_ProcessIsGone(string hanging)
     {
-        using TestCluster cluster = await TestCluster.StartAsync(1, OurProgram.WithFailPoints);
+        using TestCluster cluster = await TestCluster.StartAsync(1, OurProgram.WithFailPoints, "--backend-batch-interval=10ms");
         using var control = new FailPointControl();
         MemberProcess member = cluster.Members[0];
-        Assert.True(await control.SetAsync(member, "beforeApplyOneEntryNormal", "sleep(500)")); // Time for the other part to begin to hang.
+        // A commit waits for the end of an entry, so it must hang before the entry begins.
+        if (hanging == "beforeCommit")
+        {
+            Assert.True(await control.SetAsync(member, hanging, Forever));
+            using EtcdClient client = cluster.Connect(member, s_requestTimeout);
+            await client.Kv.PutAsync("a", "b", CancellationToken.None);
+            await Task.Delay(500);
+        }
+        Assert.True(await control.SetAsync(member, "beforeApplyOneEntryNormal", "sleep(2000)")); // Time for the other part to hang.
         Assert.True(await control.SetAsync(member, "applyEntryError", "return(\"damaged page\")"));
-        Task writing = WriteAsync(cluster);
-        await Task.Delay(100);
+        Task failing = WriteAsync(cluster);
+        await Task.Delay(500);
         if (hanging.Length > 0)
-            Assert.True(await control.SetAsync(member, hanging, "sleep(600000)"));
+            Assert.True(await control.SetAsync(member, hanging, Forever));
+        Task next = WriteAsync(cluster); // It leads raft and the log to their fail points.
+
         AssertGone(member, "damaged page");
-        await writing;
+        Assert.Equal(hanging.Length > 0, member.Log.Contains("did not stop in time and is ended\",\"step\":\"", StringComparison.Ordinal));
+        await Task.WhenAll(failing, next);
     }
 
     [Fact]

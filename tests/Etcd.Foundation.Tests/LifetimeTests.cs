@@ -13,7 +13,7 @@ public sealed class LifetimeTests
         var slow = new TaskCompletionSource();
         lifetime.OnStop(() => _events.Add("first"));
         Lifetime nested = lifetime.Nest();
-        lifetime.Run(async stopping =>
+        lifetime.Run("job", async stopping =>
         {
             await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await slow.Task;

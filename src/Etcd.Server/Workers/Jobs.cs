@@ -28,16 +28,17 @@ public sealed class Jobs(TimeProvider clock, Logger log)
     /// <summary>Starts a job that runs until it returns or its owner stops.</summary>
     /// <param name="name">Appears in the log and in public metrics.</param>
     public void Start(Lifetime owner, string name, Func<CancellationToken, Task> job) =>
-        owner.Run(stopping => RunAsync(name, job, stopping));
+        owner.Run(name, stopping => RunAsync(name, job, stopping));
 
     /// <summary>Starts a job that takes a step after each interval, until its owner stops.</summary>
     /// <inheritdoc cref="Start"/>
-    public void Every(Lifetime owner, TimeSpan interval, string name, Func<CancellationToken, Task> step) => owner.Run(async stopping =>
-    {
-        Func<Task> attempt = () => ExposeTimeoutAsync(step, stopping);
-        while (await PauseAsync(interval, stopping))
-            await TryAsync(name, attempt, isEndless: false, stopping);
-    });
+    public void Every(Lifetime owner, TimeSpan interval, string name, Func<CancellationToken, Task> step) =>
+        owner.Run(name, async stopping =>
+        {
+            Func<Task> attempt = () => ExposeTimeoutAsync(step, stopping);
+            while (await PauseAsync(interval, stopping))
+                await TryAsync(name, attempt, isEndless: false, stopping);
+        });
 
     /// <summary>Runs a job, and again after each failure, until it returns or is canceled. Never throws.</summary>
     internal async Task RunAsync(string name, Func<CancellationToken, Task> job, CancellationToken stopping)

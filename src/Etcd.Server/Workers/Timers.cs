@@ -12,7 +12,6 @@ internal sealed class Timers(Jobs policy, TimeSpan tickInterval, TimeProvider cl
 
     private readonly List<Job> _jobs = [];
     private readonly List<Job> _tickJobs = [];
-    private readonly List<ITimer> _timers = [];
 
     /// <summary>Plans a job. Before <see cref="Start"/>.</summary>
     /// <param name="name">For the log.</param>
@@ -37,19 +36,13 @@ internal sealed class Timers(Jobs policy, TimeSpan tickInterval, TimeProvider cl
     /// <summary>Runs the jobs of <see cref="Frequently"/>.</summary>
     public void Tick() => RunAll(_tickJobs);
 
-    public void Start()
+    /// <summary>Starts the timers. When the owner stops, it waits until no job runs, and none will.</summary>
+    public void Start(Lifetime owner)
     {
-        foreach (IGrouping<TimeSpan, Job> shared in _jobs.GroupBy(static job => job.Interval))
-            _timers.Add(clock.CreateAlignedTimer(static jobs => RunAll((List<Job>)jobs!), shared.ToList(), shared.Key));
-    }
-
-    /// <summary>Returns when no job runs, and none will.</summary>
-    public async ValueTask StopAsync()
-    {
-        foreach (ITimer timer in _timers)
-            timer.Dispose();
         foreach (Job job in _jobs.Concat(_tickJobs))
-            await job.StopAsync();
+            owner.AwaitOnStop(() => new ValueTask(job.StopAsync()), job.Name);
+        foreach (IGrouping<TimeSpan, Job> shared in _jobs.GroupBy(static job => job.Interval))
+            owner.Own(clock.CreateAlignedTimer(static jobs => RunAll((List<Job>)jobs!), shared.ToList(), shared.Key));
     }
 
     private static Func<Task> AsTask(Action work) => () =>
@@ -71,6 +64,8 @@ internal sealed class Timers(Jobs policy, TimeSpan tickInterval, TimeProvider cl
         private TaskCompletionSource? _stopped;
 
         public TimeSpan Interval => interval;
+
+        public string Name => name;
 
         public void Run()
         {

@@ -109,8 +109,7 @@ internal sealed class Upkeep
         lifetime.Own(_purger).Start();
         lifetime.Own(_defragmenter).Start();
         lifetime.Own(_compaction).Start();
-        _timers.Start();
-        lifetime.AwaitOnStop(_timers.StopAsync);
+        _timers.Start(lifetime);
     }
 
     /// <inheritdoc cref="IMember.DefragmentAsync"/>

@@ -23,7 +23,7 @@ public sealed class LeaderJobsTests : IDisposable, IExecutor
         var jobs = new LeaderJobs(_view, _timers, this, _stopping.Token);
         jobs.Every(TimeSpan.FromSeconds(1), "plain", term => Note(_steps, term));
         jobs.Every(TimeSpan.FromSeconds(1), "eager", term => Note(_eagerSteps, term), alsoAtTakeover: true);
-        _timers.Start();
+        _timers.Start(new Lifetime());
     }
 
     bool IExecutor.HasThreads => false;

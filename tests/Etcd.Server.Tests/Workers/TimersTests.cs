@@ -1,12 +1,13 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Server.Workers;
 using Etcd.TestKit;
 
 namespace Etcd.Server.Tests.Workers;
 
-public sealed class TimersTests
+public sealed class TimersTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
@@ -14,6 +15,7 @@ public sealed class TimersTests
     private readonly LogLines _lines = new();
     private readonly MemberEnd _end = new(Logger.None);
     private readonly HealthChecks _health = new();
+    private readonly Lifetime _lifetime = new();
     private readonly Timers _timers;
 
     public TimersTests()
@@ -23,16 +25,18 @@ public sealed class TimersTests
         _timers = new Timers(jobs, tickInterval: TimeSpan.FromMilliseconds(100), _clock);
     }
 
+    public ValueTask DisposeAsync() => _lifetime.DisposeAsync();
+
     [Fact]
     public async Task Stop_WaitsForAJobThatRuns_AndNoneRunsAfterwards()
     {
         int runs = 0;
         var work = new TaskCompletionSource();
         Action run = _timers.Every(s_interval, "survey", () => ++runs == 1 ? work.Task : Task.CompletedTask);
-        _timers.Start();
+        _timers.Start(_lifetime);
         _clock.Fire();
 
-        Task stop = _timers.StopAsync().AsTask();
+        Task stop = _lifetime.DisposeAsync().AsTask();
 
         Assert.False(stop.IsCompleted);
         work.SetResult();
@@ -47,7 +51,7 @@ public sealed class TimersTests
         int runs = 0;
         var timers = new Timers(new Jobs(_clock, _lines.Log), tickInterval: TimeSpan.FromSeconds(5), _clock);
         timers.Frequently("compaction", () => runs++);
-        timers.Start();
+        timers.Start(_lifetime);
 
         _clock.Fire();
 
@@ -60,7 +64,7 @@ public sealed class TimersTests
         int runs = 0;
         _timers.Every(s_interval, "sweep", Throw);
         _timers.Every(s_interval, "survey", () => ++runs > 2 ? Task.CompletedTask : Task.FromException(new IOException("in a task")));
-        _timers.Start();
+        _timers.Start(_lifetime);
         _clock.Fire();
         _clock.Fire();
         Assert.Equal(1, _lines.All.Count(static line =>
@@ -76,7 +80,7 @@ public sealed class TimersTests
     public async Task Job_WhoseInvariantFails_StopsTheMember()
     {
         _timers.Every(s_interval, "sweep", static () => Invariant.Holds(false, "it cannot be"));
-        _timers.Start();
+        _timers.Start(_lifetime);
         _clock.Fire();
         Assert.Equal("it cannot be", Assert.IsType<InvariantException>(await _end.Task.WaitAsync(TimeSpan.FromSeconds(30))).Message);
     }
@@ -96,7 +100,7 @@ public sealed class TimersTests
             return new TaskCompletionSource().Task;
         });
         _timers.Every(s_interval, "quick", () => quick++);
-        _timers.Start();
+        _timers.Start(_lifetime);
         _clock.Fire();
         Assert.Equal((1, 1, 2), (slow, waiting, quick));
     }

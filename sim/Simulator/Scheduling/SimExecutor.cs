@@ -9,6 +9,8 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
 
     public bool HasThreads => false;
 
+    public IEnumerable<string> LoopNames => _loops.Select(static loop => loop.Name);
+
     public IOwnerLoop NewLoop(string name, Action<Exception> failed)
     {
         var loop = new SimLoop(process, name, failed);

@@ -91,12 +91,13 @@ internal sealed class KeyRotation : IDisposable
     }
 
     /// <summary>Checks the operator's key without waiting for the interval. Any thread.</summary>
+    /// <exception cref="OperationCanceledException">The member stops, and the loop checks nothing any more.</exception>
     public Task CheckKeyAsync()
     {
         var mine = new TaskCompletionSource(_hasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
         TaskCompletionSource check = Interlocked.CompareExchange(ref _wantedCheck, mine, null) ?? mine;
         _loop.Wake();
-        return check.Task;
+        return check.Task.WaitAsync(_stopping);
     }
 
     public void Start()

@@ -58,10 +58,8 @@ public sealed class ClusterRepairTests
         secrets.SwitchOn();
         secrets.Cluster.Idle(5);
         Member before = hit.Running!;
-        (secrets.Source.IsSealed, hit.HasDamage) = (true, true);
-        int pages = FileSearch.Read(hit.Disk, hit.Options.DatabasePath).Length / Environment.SystemPageSize;
-        for (int page = 2; page < pages; page++)
-            Overwrite(hit, hit.Options.DatabasePath, ((page + 1L) * Environment.SystemPageSize) - 2, ManyBits, ManyBits);
+        secrets.Source.IsSealed = true;
+        DamageEveryPage(hit);
 
         secrets.Cluster.Idle(20);
         Assert.Same(before, hit.Running);

@@ -59,6 +59,15 @@ internal sealed class DamagedCluster
             Overwrite(machine, machine.Options.DatabasePath, at, (byte)(value[0] ^ bits));
     }
 
+    /// <summary>Changes the last bytes of every page but the two meta pages. It works on an encrypted file too.</summary>
+    public static void DamageEveryPage(SimMember machine)
+    {
+        machine.HasDamage = true;
+        int pages = FileSearch.Read(machine.Disk, machine.Options.DatabasePath).Length / Environment.SystemPageSize;
+        for (int page = 2; page < pages; page++)
+            Overwrite(machine, machine.Options.DatabasePath, ((page + 1L) * Environment.SystemPageSize) - 2, ManyBits, ManyBits);
+    }
+
     public static void Overwrite(SimMember machine, string path, long at, params byte[] bytes)
     {
         using IFile file = machine.Disk.OpenFile(path, FileOpenMode.ReadWrite);

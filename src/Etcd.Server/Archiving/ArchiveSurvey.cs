@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Encryption;
 
 namespace Etcd.Server.Archiving;
 
@@ -47,6 +48,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
         return head.Lost != _returned && head.AgeMilliseconds < period.TotalMilliseconds ? head.Lost : null;
     }
 
+    /// <summary>Reads the head's timeline, which is all that the writer needs to take a base.</summary>
     public async Task ReadAsync(SegmentHeader head, CancellationToken cancellationToken)
     {
         bool isWriter = head.WriterId == memberId;
@@ -59,16 +61,20 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
         if (read is not null && isWriter)
             read = await (_inventory ??= new Inventory(options.Archive.Retention)).LookAsync(read, cancellationToken);
         _timeline = read;
+    }
+
+    /// <summary>Looks for missing keys, plain data and kept versions, also in earlier timelines. Call it after <see cref="ReadAsync"/>.
+    /// If it fails, the last findings stay.</summary>
+    public async Task CheckHistoryAsync(SegmentHeader head, CancellationToken cancellationToken)
+    {
         if (LostBefore(head) is { } lost && await IsBackAsync(lost, cancellationToken))
             _returned = lost;
-        if (read is null)
+        if (_timeline is not { } read)
             return;
-        _missingKey = await _keyCheck.RunAsync(read, cancellationToken) is { } failure
-            ? new(
-                failure.Message,
-                $"{failure.Fix}. If that key is lost, only a recovery key restores those moments. "
-                    + "This warning ends when --archive-retention has passed")
-            : null;
+        KeyException? failure = await _keyCheck.RunAsync(read, cancellationToken);
+        // A source that does not respond tells nothing about its keys. The check encryption-key reports it.
+        if (failure?.Error != KeyError.Unavailable)
+            _missingKey = failure is null ? null : DescribeMissingKey(failure);
         bool isPlainDeleted = !options.Keys.IsEmpty && HasPlainData(head) != false && await PlainData.IsGoneAsync(read, cancellationToken);
         if (store.Versions is { } versions)
             _versioning = await CheckVersionsAsync(versions, read, isPlainDeleted, cancellationToken);
@@ -76,6 +82,11 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
             NoteEncrypted(read);
         _lookedForPlain = read.Name;
     }
+
+    private static ArchiveProblem DescribeMissingKey(KeyException failure) => new(
+        failure.Message,
+        $"{failure.Fix}. If that key is lost, only a recovery key restores those moments. "
+            + "This warning ends when --archive-retention has passed");
 
     private static Tuple<TimelineName, long?> EncryptionOf(SegmentHeader head) => Tuple.Create(head.Timeline, head.EncryptedSince);
 

@@ -20,6 +20,7 @@ internal sealed class ArchiveUpkeep(
     private static readonly TimeSpan s_followersRead = TimeSpan.FromMinutes(5);
 
     private readonly JobHealth _reading = new("read the archive", TimeSpan.FromSeconds(5), clock, log);
+    private readonly JobHealth _checking = new("check the archive's history", TimeSpan.FromMinutes(1), clock, log);
     private readonly JobHealth _basing = new("archive a base", TimeSpan.FromMinutes(5), clock, log);
     private readonly JobHealth _pruning = new("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
     private readonly JobHealth _proving = new("run the archive's proof", TimeSpan.FromHours(1), clock, log);
@@ -27,7 +28,7 @@ internal sealed class ArchiveUpkeep(
     private int _proofs;
     private string? _prunedUpTo;
 
-    public JobHealth[] Jobs => [_reading, _basing, _pruning, _proving, _settingUp];
+    public JobHealth[] Jobs => [_reading, _checking, _basing, _pruning, _proving, _settingUp];
 
     // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
     public async Task KeepBasesAsync()
@@ -41,11 +42,14 @@ internal sealed class ArchiveUpkeep(
             var present = (head.Header.Timeline, head.Header.ChainStart, head.Header.WriterId, Volatile.Read(ref _proofs));
             if (present != seen)
                 (seen, interval) = (present, TimeSpan.Zero);
-            bool isBaseDue = IsBaseDue(head.Header);
-            if (clock.GetElapsedTime(readAt) < interval && (!isBaseDue || _basing.IsResting))
+            bool isUrgent = (IsBaseDue(head.Header) && !_basing.IsResting) || _checking is { Problem: not null, IsResting: false };
+            if (clock.GetElapsedTime(readAt) < interval && !isUrgent)
                 continue;
             if (!await _reading.TryAsync(() => survey.ReadAsync(head.Header, stopping), stopping))
                 continue;
+            // This is a job of its own, so that an earlier timeline that cannot be read stops no base.
+            if (!_checking.IsResting)
+                await _checking.TryAsync(() => survey.CheckHistoryAsync(head.Header, stopping), stopping);
             readAt = clock.GetTimestamp();
             interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, LongestRead(head.Header).Ticks));
             if (await TakeBaseIfDueAsync())

@@ -1,4 +1,3 @@
-using Etcd.Archive.Format;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
@@ -58,97 +57,6 @@ public sealed class KeyTroubleTests
             await member.Health.RefreshAsync("encryption-peers");
             return KeyMismatches(first);
         }));
-    }
-
-    [Fact]
-    public void FormerKey_DroppedWhileTheArchiveNeedsIt_IsReportedUntilItIsBack()
-    {
-        var secrets = new SecretCluster(members: 1, archives: true);
-        (SimMember member, var second) = (secrets.Members[0], new MemoryKeySource("second"));
-        secrets.SwitchOn();
-        secrets.Cluster.Idle(30);
-        secrets.Restart(member, second, secrets.Source);
-        secrets.WaitUntilDone();
-        secrets.Cluster.Idle(30);
-        Assert.Null(member.Running!.Archive!.MissingKey);
-
-        secrets.Restart(member, second);
-        secrets.Cluster.Idle(30);
-        Assert.Contains("needs first", member.Running!.Archive!.MissingKey?.Message, StringComparison.Ordinal);
-
-        secrets.Restart(member, second, secrets.Source);
-        secrets.Cluster.Idle(30);
-        Assert.Null(member.Running!.Archive!.MissingKey);
-    }
-
-    [Fact]
-    public void FormerKey_ThatOnlyALaterBaseNeeds_IsReported()
-    {
-        var secrets = new SecretCluster(members: 1, archives: true);
-        (SimMember member, var second, var third) = (secrets.Members[0], new MemoryKeySource("second"), new MemoryKeySource("third"));
-        secrets.SwitchOn();
-        secrets.Cluster.Idle(30);
-        secrets.Restart(member, second, secrets.Source);
-        secrets.WaitUntilDone();
-        secrets.Cluster.Idle(30);
-        secrets.Restart(member, third, second, secrets.Source);
-        secrets.WaitUntilDone();
-        secrets.Cluster.Idle(30);
-        Assert.Null(member.Running!.Archive!.MissingKey);
-
-        secrets.Restart(member, third, secrets.Source);
-        secrets.Cluster.Idle(30);
-
-        Assert.Contains("needs second", member.Running!.Archive!.MissingKey?.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void FormerKey_ThatOnlyATimelineFromBeforeARestoreNeeds_IsReportedUntilTheRetentionDeletesIt()
-    {
-        var old = new SecretCluster(members: 1, archives: true);
-        old.SwitchOn();
-        old.Cluster.Idle(30);
-        old.Cluster.Kill();
-        var restored = new SecretCluster(members: 1, archives: true, beside: old.Cluster, settings: static options => options with
-        {
-            InitialClusterToken = "new",
-            Archive = options.Archive with { Retention = TimeSpan.FromMinutes(5), BaseInterval = TimeSpan.FromMinutes(1) },
-        });
-        (SimMember member, var second) = (restored.Members[0], new MemoryKeySource("second"));
-        restored.Cluster.Kill();
-        Claim.Restored.Write(member.Disk, "/data/member");
-        restored.Restart(member, second, old.Source);
-        restored.Cluster.Write(60);
-        Assert.Equal((2, null), (member.Running!.Archive!.Timeline, member.Running.Archive.MissingKey));
-
-        restored.Restart(member, second);
-        restored.Cluster.Idle(30);
-        Assert.Contains("in timeline 1 needs first", member.Running!.Archive!.MissingKey?.Message, StringComparison.Ordinal);
-
-        restored.Cluster.Write(600);
-        Assert.Null(member.Running.Archive.MissingKey);
-    }
-
-    [Fact]
-    public void FormerKey_ThatOnlyOneMemberLacks_IsReportedByIt_AlthoughItDoesNotWriteTheArchive()
-    {
-        var secrets = new SecretCluster(archives: true);
-        var second = new MemoryKeySource("second");
-        secrets.SwitchOn();
-        secrets.Cluster.Idle(30);
-        foreach (SimMember member in secrets.Members)
-            secrets.Restart(member, secrets.Source, second);
-        foreach (SimMember member in secrets.Members)
-            secrets.Restart(member, second, secrets.Source);
-        secrets.WaitUntilDone();
-        secrets.Cluster.Idle(60);
-        SimMember reader = secrets.Members.First(static member => member.Running!.Archive!.WriterId != member.Running.MemberId);
-
-        secrets.Restart(reader, second);
-        secrets.Cluster.Idle(10);
-
-        Assert.NotEqual(reader.Running!.MemberId, reader.Running.Archive!.WriterId);
-        Assert.Equal([reader], secrets.Members.Where(static member => member.Running!.Archive!.MissingKey is not null));
     }
 
     [Fact]

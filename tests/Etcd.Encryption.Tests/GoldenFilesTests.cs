@@ -75,6 +75,21 @@ public sealed class GoldenFilesTests
         Assert.Equal(5, check.Undecrypted);
     }
 
+    /// <summary>Its member changed to another key and back. The other key, and the only base that had it, are gone.</summary>
+    [Fact]
+    public async Task Archive_WithKeyNamesInItsSegments_ShowsTheKeyThatNoBaseHas()
+    {
+        using Keyring keys = Open("key");
+        using IObjectStore store = ObjectStores.Open($"file://{Golden("archive-with-key-names")}");
+        Timeline timeline = (await Timeline.ReadAllAsync(store, default)).Single();
+
+        KeyException? missing = await new ArchiveKeyCheck(store, keys).RunAsync(timeline, default);
+
+        Assert.Equal(("aes256:f1840602fa39344d", 6), (timeline.Head.KeyNames, timeline.Head.KeysSince));
+        Assert.Contains("the segment of revision 3 in timeline 1 needs aes256:75f736d19d1d94b5", missing?.Message, StringComparison.Ordinal);
+        Assert.Empty(await new ArchiveCheck(timeline, progress: null).RunAsync(default));
+    }
+
     [Theory]
     [MemberData(nameof(KeyFiles))]
     public void SealedKey_IsThatOfItsCertificate(string keyFile)

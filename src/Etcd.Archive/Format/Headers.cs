@@ -60,6 +60,14 @@ public sealed record SegmentHeader : IHeader<SegmentHeader>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? EncryptedSince { get; init; }
 
+    /// <summary>The names of the operator's keys that open this segment; null if it is plain, or its writer does not record them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyNames { get; init; }
+
+    /// <summary>The first segment from which on all have these <see cref="KeyNames"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? KeysSince { get; init; }
+
     /// <summary>The same cluster's timeline that had vanished from the archive when this one began.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimelineName? Lost { get; init; }

@@ -157,7 +157,9 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         }
         // An older writer leaves out the fields of an anchor that it does not know.
         Hashed<SegmentHeader> anchor = await _reader.ReadHeaderAsync(header.Anchor.Sequence, timeline.Name.Id, cancellationToken);
-        if (anchor.Hash != header.AnchorHash || anchor.Header with { Lost = header.Anchor.Lost } != header.Anchor)
+        SegmentHeader copy = header.Anchor;
+        if (anchor.Hash != header.AnchorHash
+            || anchor.Header with { Lost = copy.Lost, KeyNames = copy.KeyNames, KeysSince = copy.KeysSince } != copy)
         {
             string name = _reader.Names.Segment(header.Anchor.Sequence);
             throw ArchiveException.Damaged(_reader.Store, name, $"is not the segment that base {header.Name} follows");

@@ -14,7 +14,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
 
     private static readonly TimeSpan s_rulesInterval = TimeSpan.FromHours(1);
 
-    private readonly BaseKeyCheck _keyCheck = new(store, options.Keys);
+    private readonly ArchiveKeyCheck _keyCheck = new(store, options.Keys);
     private TimelineReader? _reader;
     private Inventory? _inventory;
     private long? _rulesPassedAt;

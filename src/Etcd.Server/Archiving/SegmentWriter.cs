@@ -204,7 +204,13 @@ internal sealed class SegmentWriter(
     {
         string name = new ObjectNames(header.Timeline.Number).Segment(header.Sequence);
         DataKey? key = keys.Current;
-        header = header with { EncryptedSince = key is null ? null : header.EncryptedSince ?? header.Sequence };
+        string? keyNames = key?.Envelope.KeyNames;
+        header = header with
+        {
+            EncryptedSince = key is null ? null : header.EncryptedSince ?? header.Sequence,
+            KeyNames = keyNames,
+            KeysSince = key is null ? null : keyNames == header.KeyNames ? header.KeysSince : header.Sequence,
+        };
         (Hashed<SegmentHeader> segment, bool isCreated) = await _objects.CreateAsync(name, header, payload, key, cancellationToken);
         Planted.Bug("ArchiveIgnoresLostRace", ref isCreated, wrong: true);
         _isWriter = isCreated;

@@ -4,7 +4,7 @@ using Etcd.TestKit.Keys;
 
 namespace Etcd.Simulation.Tests.Encrypting;
 
-/// <summary>A member warns for as long as its archive has a base that its keys do not open.</summary>
+/// <summary>A member warns for as long as its archive has an object that its keys do not open.</summary>
 public sealed class FormerKeyTests
 {
     [Fact]
@@ -47,6 +47,31 @@ public sealed class FormerKeyTests
         secrets.Cluster.Idle(30);
 
         Assert.Contains("needs second", member.Running!.Archive!.MissingKey?.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("first")]
+    [InlineData("third")]
+    public void FormerKey_ThatOnlySegmentsNeed_IsReported(string nextKey)
+    {
+        var secrets = new SecretCluster(members: 1, archives: true);
+        (SimMember member, var second, var next) = (secrets.Members[0], new MemoryKeySource("second"), new MemoryKeySource(nextKey));
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(30);
+        secrets.Cluster.Bucket.IsUnreachable = static (_, name) => name.Contains("/parts/", StringComparison.Ordinal);
+        secrets.Restart(member, second, secrets.Source);
+        secrets.Cluster.Write(5);
+        secrets.Restart(member, next, second, secrets.Source);
+        secrets.Cluster.Bucket.IsUnreachable = static (_, _) => false;
+        secrets.Cluster.Write(30);
+        secrets.WaitUntilDone();
+        Assert.DoesNotContain(secrets.Cluster.Timeline.Bases, static each => each.KeyNames == "second");
+        Assert.Null(member.Running!.Archive!.MissingKey);
+
+        secrets.Restart(member, next, secrets.Source);
+        secrets.Cluster.Idle(30);
+
+        Assert.Matches("the segment of revision .* needs second", member.Running!.Archive!.MissingKey?.Message);
     }
 
     [Fact]

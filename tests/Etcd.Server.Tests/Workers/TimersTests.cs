@@ -89,6 +89,7 @@ public sealed class TimersTests : IAsyncDisposable
     public void Job_StillRunningAtTheNextTick_IsSkippedWhileTheOthersRun()
     {
         int slow = 0, waiting = 0, quick = 0;
+        var work = new TaskCompletionSource();
         _timers.Every(s_interval, "slow", () =>
         {
             if (++slow == 1)
@@ -97,11 +98,12 @@ public sealed class TimersTests : IAsyncDisposable
         _timers.Every(s_interval, "waiting", () =>
         {
             waiting++;
-            return new TaskCompletionSource().Task;
+            return work.Task;
         });
         _timers.Every(s_interval, "quick", () => quick++);
         _timers.Start(_lifetime);
         _clock.Fire();
+        work.SetResult();
         Assert.Equal((1, 1, 2), (slow, waiting, quick));
     }
 

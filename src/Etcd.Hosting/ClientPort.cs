@@ -15,11 +15,21 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
     private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>The longest wait for requests at a stop. It leaves time for the other steps before the program's own limit.</summary>
+    private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(15);
+
+    /// <summary>Lets the last responses out, also when the drain has used up the wait.</summary>
+    private static readonly TimeSpan s_lastResponses = TimeSpan.FromSeconds(1);
+
+    private readonly Stopwatch _sinceDrain = new();
     private volatile bool _isOpen;
 
     public GrpcHost Host => host;
 
     public EtcdApi Api => api;
+
+    /// <summary>How much longer open requests may take. The drain and the stop share this time.</summary>
+    private TimeSpan TimeLeft => (requestTimeout < s_longestWait ? requestTimeout : s_longestWait) - _sinceDrain.Elapsed;
 
     /// <summary>Clients send calls to any member that accepts connections, so the port waits for one that is about to be ready. One that
     /// takes long needs it for probes and snapshots.</summary>
@@ -53,18 +63,15 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         if (!_isOpen)
             return;
         _isOpen = false;
-        long started = Stopwatch.GetTimestamp();
+        _sinceDrain.Start();
         await host.DrainAsync(s_drainTime);
-        while (!member.Stopped.IsCompleted && host.Streams.Any(static stream => stream.Method.EndsByItself)
-            && Stopwatch.GetElapsedTime(started) < requestTimeout)
-        {
+        while (!member.Stopped.IsCompleted && host.Streams.Any(static stream => stream.Method.EndsByItself) && TimeLeft > TimeSpan.Zero)
             await Task.Delay(s_poll);
-        }
     }
 
     private async ValueTask StopHostAsync()
     {
-        using var limit = new CancellationTokenSource(requestTimeout);
+        using var limit = new CancellationTokenSource(TimeLeft > s_lastResponses ? TimeLeft : s_lastResponses);
         await host.StopAsync(EtcdError.Stopped, limit.Token);
     }
 }

@@ -53,7 +53,7 @@ internal sealed class ServerPorts(
         Lifetime lifetime = run.Lifetime;
         StartReport.Write(options, setup, log);
         Keyring keys = EncryptionSetup.OpenKeys(options, log);
-        _renewal = new KeyRenewal(keys, run.Stopping);
+        _renewal = new KeyRenewal(keys);
         run.Jobs.Start(lifetime, "renewal of Vault's token", _renewal.RunAsync);
         setup = setup with
         {

@@ -5,19 +5,21 @@ namespace Etcd.Hosting.Health;
 
 /// <summary>Keeps the logins of the key sources alive. It begins before the member starts, because a start may wait for a long time.
 /// </summary>
-internal sealed class KeyRenewal(Keyring keys, CancellationToken stopping)
+internal sealed class KeyRenewal(Keyring keys)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
 
     private volatile IReadOnlyList<Expiry> _expiries = [];
+    private CancellationToken _stopping;
 
     /// <summary>As of the last renewal. Any thread.</summary>
     public IReadOnlyList<Expiry> Expiries => _expiries;
 
-    private SharedRefresh Renewal => field ??= new SharedRefresh(() => _expiries = keys.Renew(stopping));
+    private SharedRefresh Renewal => field ??= new SharedRefresh(() => _expiries = keys.Renew(_stopping));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        _stopping = cancellationToken;
         while (!keys.IsEmpty)
         {
             await Renewal.RunAsync().WaitAsync(cancellationToken);

@@ -68,6 +68,19 @@ public sealed class ServiceTests
         """);
 
     [Fact]
+    public void Archive_WithAClosedFolderInside_IsWritten_AndTheFixOpensOnlyItsOwn() => Run("""
+        install -d -o etcd /var/lib/etcd /srv/archive; install -d -m 700 /srv/archive/other; touch /srv/archive/other/file
+        setpriv --reuid etcd --regid etcd --clear-groups /given/etcd --data-dir /var/lib/etcd/a --archive-url file:///srv/archive 2>log &
+        member=$!; until grep -q 'archived a base\|failed to' log; do kill -0 $member; sleep 0.1; done; kill $member; wait $member || true
+        grep 'archived a base' log
+        chown root:root /srv/archive/timeline-0001; chmod 700 /srv/archive/timeline-0001
+        printf 'ETCD_DATA_DIR=/var/lib/etcd/a\nETCD_ARCHIVE_URL=file:///srv/archive\n' >$conf; drop_in ReadWritePaths=/srv/archive
+        fails /given/etcd check; says 'may not read all of the archive'
+        grep -o 'find /srv.*' said | sh; /given/etcd check
+        test $(stat -c %U /srv/archive/other) = root
+        """);
+
+    [Fact]
     public void Check_WithAKeyThatDoesNotOpenTheData_FailsBeforeAndAfterTheStop() => Run("""
         umask 077; openssl rand -hex 32 >key; openssl rand -hex 32 >other
         /given/etcd --encryption-key file:key 2>log & member=$!

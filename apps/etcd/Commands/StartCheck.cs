@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Etcd.Archive;
+using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Archive.Writing;
@@ -91,9 +92,11 @@ internal static class StartCheck
             return;
         using IObjectStore store = ObjectStores.Open(options.ArchiveUrl);
         bool isNewCluster = !options.Member.JoinExisting && !Directory.Exists(options.Member.MemberDirectory);
-        bool isInUse = (await TimelineReader.ListTimelinesAsync(store, cancellationToken)).Count > 0;
-        if (isInUse && isNewCluster && options.InitialCluster.Split(',').Length == 1)
+        IReadOnlyList<int> timelines = await TimelineReader.ListTimelinesAsync(store, cancellationToken);
+        if (timelines.Count > 0 && isNewCluster && options.InitialCluster.Split(',').Length == 1)
             throw ArchiveInUse(store);
+        foreach (int timeline in timelines)
+            await store.ListAsync(new ObjectNames(timeline).Bases, cancellationToken); // It fails if the user may not read the timeline.
         string probe = Leftovers.ProbeName(Guid.NewGuid());
         await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
         try

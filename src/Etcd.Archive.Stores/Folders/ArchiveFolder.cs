@@ -120,11 +120,24 @@ internal sealed class ArchiveFolder(string root)
         {
             // Only root may look into lost+found.
             return new DirectoryInfo(folder).EnumerateFileSystemInfos().Where(static entry =>
-                !entry.Name.StartsWith('.') && entry.Name != "lost+found" && (entry is FileInfo || EntriesOf(entry.FullName).Any()));
+                !entry.Name.StartsWith('.') && entry.Name != "lost+found" && (entry is FileInfo || MayHaveEntries(entry.FullName)));
         }
         catch (DirectoryNotFoundException)
         {
             return [];
+        }
+    }
+
+    /// <summary>A folder that this user may not read is listed, so that only the calls which need its content fail.</summary>
+    private static bool MayHaveEntries(string folder)
+    {
+        try
+        {
+            return EntriesOf(folder).Any();
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true;
         }
     }
 

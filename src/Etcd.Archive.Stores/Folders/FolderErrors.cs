@@ -59,10 +59,10 @@ internal static class FolderErrors
         string? owner = FileStatus.Read(root)?.Owner;
         string ifShared = owner == "root" || owner == user ? ""
             : " # if a member of another machine has that user id, give the folder a common group and mode 2770 instead";
-        if (access == FileAccess.Read)
+        if (access == FileAccess.Read && owner != user)
             return Unavailable($"user {user} may not read the archive {root}", $"run this as {owner}{ifShared}", error);
         return Unavailable(
-            $"user {user} may not write to the archive {root}",
+            $"user {user} may not {(access == FileAccess.Read ? "read all of" : "write to")} the archive {root}",
             AccessProblem.Find(root) is not null
                 ? $"{sudo}chown {user} {path} && {sudo}chmod u+rwx {path}{ifShared}"
                 : $"{sudo}find {path} \\( {names} \\) -exec chown {user} {{}} + -exec chmod u+rwX {{}} +",

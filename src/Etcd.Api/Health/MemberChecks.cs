@@ -64,7 +64,8 @@ internal static class MemberChecks
             yield return new(
                 HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
             {
-                Fix = member.Advice.ReadRepairs,
+                Fix = member.Advice.ReadRepairs + (member.Cluster.Current.Members.Count == 1 ? ""
+                    : ". Start any member that is down, and do not restart this one: it may not vote again until it is repaired"),
             };
         }
         else if (damage.RecentRepairs > 0)

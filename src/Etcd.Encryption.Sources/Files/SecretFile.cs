@@ -24,7 +24,8 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
 
     /// <returns>Null for an ordinary file.</returns>
     public string? HowToCorrectCredential() =>
-        Credential is null ? null : $"to add the right key and keep the present key, {UnitCredential.HowToAddKey(Credential)}";
+        Credential is null ? null
+        : $"to add the right key and keep the present key, {UnitCredential.HowToAddKey(Credential)}, then restart the member";
 
     public byte[] Read()
     {

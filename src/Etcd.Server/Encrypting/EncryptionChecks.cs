@@ -50,7 +50,7 @@ internal static class EncryptionChecks
         {
             Cause = failure.Message,
             Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far. "
-                + "To a credential, `etcd secret add encryption-key -` adds a key",
+                + "To a credential, `etcd secret add encryption-key - --restart` adds a key",
         }
         : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Peer.Title} does not")
         {

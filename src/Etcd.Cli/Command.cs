@@ -82,13 +82,23 @@ public sealed class Command<TRun>
         return this;
     }
 
-    /// <summary>Calls <see cref="Run"/>. With <c>-w json</c>, an own command prints only its result on standard output.</summary>
+    /// <summary>Calls <see cref="Run"/>, and prints its outcome. With <c>-w json</c>, an own command prints only its result on standard
+    /// output.</summary>
     public async Task ExecuteAsync(TRun run)
     {
         if (IsOwn && run.Format == "json")
             run.ReserveOutputForJson();
-        await Run!(run);
-        if (run is { WritesJson: true, HasReported: false, ExitCode: ExitCode.Success })
+        try
+        {
+            await Run!(run);
+        }
+        catch (Exception failure)
+        {
+            run.PrintEnd(CommandOutcome.Failed(failure.Message));
+            throw;
+        }
+        run.PrintEnd(CommandOutcome.Done);
+        if (run is { WritesJson: true, HasReported: false, Outcome.Ending: Ending.Done })
             throw new ExitException(ExitCode.BadFeature, $"{Path} has finished, but has no result for --write-out=json");
     }
 

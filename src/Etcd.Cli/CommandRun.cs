@@ -7,6 +7,7 @@ namespace Etcd.Cli;
 public class CommandRun(FlagSet flags, Terminal terminal, CancellationToken interrupted) : IDisposable
 {
     private readonly ByteWriter _standardOutput = terminal.Out;
+    private string? _result;
 
     public FlagSet Flags { get; } = flags;
 
@@ -23,8 +24,15 @@ public class CommandRun(FlagSet flags, Terminal terminal, CancellationToken inte
 
     public IReadOnlyList<string> Arguments => Flags.Arguments;
 
-    /// <summary>Set by a command that printed its own complaint.</summary>
-    public int ExitCode { get; set; }
+    /// <summary>The worst that <see cref="End"/> was given.</summary>
+    public CommandOutcome Outcome { get; private set; } = CommandOutcome.Done;
+
+    /// <summary>That of <see cref="Outcome"/>. A command that has printed its own complaint may set it, but never back to 0.</summary>
+    public int ExitCode
+    {
+        get => Outcome.Code;
+        set => End(value == Cli.ExitCode.Success ? CommandOutcome.Done : CommandOutcome.Failed(code: value));
+    }
 
     /// <summary>Cancelled by Ctrl-C or a polite kill.</summary>
     public CancellationToken Interrupted { get; } = interrupted;
@@ -39,22 +47,45 @@ public class CommandRun(FlagSet flags, Terminal terminal, CancellationToken inte
             throw new ExitException(Cli.ExitCode.BadFeature, $"{Format} not supported as output format; use --write-out=simple or json");
     }
 
-    /// <summary>Prints the result as one JSON object if <see cref="WritesJson"/>, and otherwise does nothing.</summary>
+    /// <summary>Records how the job, or a part of it, has ended. The command goes on, and the reasons are printed last.</summary>
+    public void End(CommandOutcome outcome) => Outcome = Outcome.And(outcome);
+
+    /// <summary>Sets the JSON result if <see cref="WritesJson"/>. It is printed when the command returns, with the outcome.</summary>
     public void Report(Action<JsonResult> writeFields)
     {
         if (!WritesJson)
             return;
         var json = new JsonResult();
         writeFields(json);
-        ResultOutput().WriteLine(json.ToString());
-        _standardOutput.Flush();
+        (_result, HasReported) = (json.ToString(), true);
     }
 
-    /// <summary>Standard output, for a command that formats its result itself.</summary>
+    /// <summary>Prints the text, or sets the JSON result, for a command that formats both itself.</summary>
+    /// <param name="toJson">Returns one object.</param>
+    public void Report(Func<string> toText, Func<string> toJson)
+    {
+        if (WritesJson)
+            (_result, HasReported) = (toJson(), true);
+        else
+            _standardOutput.Write(toText());
+    }
+
+    /// <summary>Standard output, for a result that is a list or a series of objects.</summary>
     public ByteWriter ResultOutput()
     {
         HasReported = true;
         return _standardOutput;
+    }
+
+    /// <param name="thrown">Goes only into the JSON, because the program prints an exception itself.</param>
+    internal void PrintEnd(CommandOutcome thrown)
+    {
+        if (_result is not null)
+            _standardOutput.WriteLine(Outcome.And(thrown).AppendTo(_result));
+        if (_result is null && Outcome.Reasons.Count == 0)
+            return;
+        _standardOutput.Flush();
+        Terminal.Error.Write(Outcome.ToText());
     }
 
     internal void ReserveOutputForJson() => (WritesJson, Terminal) = (true, Terminal.WithoutOutput());

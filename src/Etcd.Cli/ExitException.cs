@@ -14,6 +14,10 @@ public static class ExitCode
     public const int Error = 1;
     public const int BadConnection = 2;
     public const int InvalidInput = 3;
+
+    /// <summary>Of the commands that Go's tools lack, none of which has the input that <see cref="InvalidInput"/> is about.</summary>
+    public const int Incomplete = 3;
+
     public const int BadFeature = 4;
     public const int Interrupted = 5;
     public const int IO = 6;

@@ -4,7 +4,7 @@ using Etcd.GoText;
 
 namespace Etcd.Cli;
 
-/// <summary>The JSON object that <see cref="CommandRun.Report"/> prints. It gives each kind of value one form in all commands.</summary>
+/// <summary>The JSON object that a command reports. It gives each kind of value one form in all commands.</summary>
 public sealed class JsonResult
 {
     private readonly StringBuilder _text = new("{");

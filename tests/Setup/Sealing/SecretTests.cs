@@ -76,7 +76,7 @@ public sealed class SecretTests
         start_tpm; bound; start_member; stop_member; rm /etc/systemd/system/etcd.service.d/key.conf
         drop_in LoadCredential=other:/etc/passwd; fails etcd check; says 'etcd secret set encryption-key -'
         etcd secret set encryption-key - -w json <key >said; etcd check
-        test "$(cat said)" = '{"changed":true,"restarted":false,"ready":true,"problems":[],"warnings":[]}'
+        test "$(cat said)" = '{"changed":true,"restarted":false,"ready":true,"problems":[],"warnings":[],"outcome":"done"}'
         chown etcd /var/lib/etcd; echo ETCD_DATA_DIR=/var/lib/etcd/typo >>$conf; fails etcd check; says 'this member has run'
         """);
 

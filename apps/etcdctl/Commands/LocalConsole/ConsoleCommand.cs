@@ -69,10 +69,7 @@ internal static class ConsoleCommand
     /// <summary>The address is a secret, so with JSON it is not repeated on standard error, which scripts log.</summary>
     private static void Tell(Invocation invocation, string address, string text)
     {
-        invocation.Report(json => json.Member("url", address));
-        if (invocation.WritesJson)
-            return;
-        invocation.Terminal.Out.WriteLine(text);
-        invocation.Terminal.Out.Flush();
+        invocation.ResultOutput().WriteLine(invocation.WritesJson ? new JsonResult().Member("url", address).ToString() : text);
+        invocation.ResultOutput().Flush();
     }
 }

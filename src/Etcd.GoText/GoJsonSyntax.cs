@@ -20,8 +20,10 @@ public ref struct GoJsonSyntax
 
     /// <param name="json">What follows its first value is not looked at.</param>
     /// <param name="tooShort">What Go says of a text that ends too early: its decoder of streams and its function for whole texts differ.</param>
+    /// <param name="maxDepth">Levels of nesting that are accepted.</param>
     /// <returns>Null if nothing is wrong.</returns>
-    public static string? FindError(ReadOnlySpan<byte> json, string tooShort = "unexpected EOF") => new GoJsonSyntax(json, tooShort).ReadValues(int.MaxValue);
+    public static string? FindError(ReadOnlySpan<byte> json, string tooShort = "unexpected EOF", int maxDepth = int.MaxValue) =>
+        new GoJsonSyntax(json, tooShort).ReadValues(maxDepth);
 
     /// <summary>As Go's function for whole texts, after whose value nothing may follow.</summary>
     /// <param name="maxDepth">Levels of nesting that are accepted.</param>

@@ -34,7 +34,7 @@ public sealed class GatewayJsonProperties
         foreach (MessageDescriptor type in GatewayRoutes.Contracts.Values.SelectMany(static method => Enumerable.Repeat(method.InputType, 50)))
         {
             IMessage message = NewMessage(type, random, depth: 5);
-            Assert.Equal(message, RequestJson.Read(Encoding.UTF8.GetBytes(s_library.Format(message)), type));
+            Assert.Equal(message, type.Parser.ParseFrom(RequestJson.Read(Encoding.UTF8.GetBytes(s_library.Format(message)), type)));
         }
     }
 

@@ -3,7 +3,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
-using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -12,15 +11,18 @@ namespace Etcd.Api.Gateway;
 /// <summary>Messages as JSON, in the dialect of etcd's gateway: names as in the .proto files, fields without a value left out.</summary>
 internal static class GatewayJson
 {
+    /// <summary>Levels of objects and arrays in a request or a response, as in Go. A transaction in a transaction takes three.</summary>
+    public const int MaxDepth = 10_000;
+
     // Base64 has a plus sign, which the default encoder would escape.
-    public static JsonWriterOptions Compact { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static JsonWriterOptions Compact { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = MaxDepth };
 
     /// <exception cref="RpcException">The text is not what the method takes.</exception>
     public static byte[] ParseRequest(byte[] json, MessageDescriptor type)
     {
         try
         {
-            return RequestJson.Read(json, type).ToByteArray();
+            return RequestJson.Read(json, type);
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or FormatException)
         {

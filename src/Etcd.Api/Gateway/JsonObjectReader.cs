@@ -19,7 +19,7 @@ internal sealed class JsonObjectReader(ServerCall call, ICallGate gate, HttpRequ
     /// <summary>Reading JSON takes this many times its size.</summary>
     private const int Copies = 8;
 
-    private static readonly JsonReaderOptions s_options = new() { AllowMultipleValues = true };
+    private static readonly JsonReaderOptions s_options = new() { AllowMultipleValues = true, MaxDepth = GatewayJson.MaxDepth };
 
     /// <summary>Waits for the next object, and reserves memory for it.</summary>
     /// <returns>Its text in valid UTF-8, or null at the end of the body.</returns>
@@ -96,7 +96,7 @@ internal sealed class JsonObjectReader(ServerCall call, ICallGate gate, HttpRequ
         {
             return Scan(read, ref state, ref scannedBytes);
         }
-        catch (JsonException problem) when (GoJsonSyntax.FindError(read.Buffer.ToArray()) is { } error)
+        catch (JsonException problem) when (GoJsonSyntax.FindError(read.Buffer.ToArray(), maxDepth: GatewayJson.MaxDepth) is { } error)
         {
             throw new JsonException(error, problem);
         }

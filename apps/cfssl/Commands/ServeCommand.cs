@@ -11,7 +11,6 @@ using Etcd.Pki.Bundles;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Names;
 using Etcd.Pki.Revocation;
 using Etcd.Pki.Signing;
 using Microsoft.AspNetCore.Http;
@@ -134,7 +133,7 @@ internal sealed class ServeCommand : ICfsslCommand
         }
         return async http =>
         {
-            string name = http.Connection.ClientCertificate is { } certificate ? SubjectName.FromDer(certificate.SubjectName).CommonName : "";
+            string name = http.Connection.ClientCertificate is { } certificate ? CertificateNames.Of(certificate).CommonName : "";
             if (allowed.IsMatch(name))
             {
                 await next(http);

@@ -35,7 +35,7 @@ public sealed class ClientConnection
     public X509Certificate2? ClientCertificate { get; init; }
 
     /// <summary>Common name in the subject of <see cref="ClientCertificate"/>; empty without one.</summary>
-    public string CommonName => _commonName ??= ClientCertificate is { } certificate ? DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData) : "";
+    public string CommonName => _commonName ??= ClientCertificate is { } certificate ? CertificateNames.Of(certificate).CommonName : "";
 
     /// <summary>Its serial number in hex, as <c>openssl x509 -serial</c> prints it; null without one.</summary>
     public string? CertificateSerial => ClientCertificate is null ? null

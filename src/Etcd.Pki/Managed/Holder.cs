@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Names;
 using static Etcd.Pki.Cluster.ClusterCertificates;
 
@@ -27,7 +28,7 @@ internal sealed record Holder(string Name, ulong MemberId, string Generation)
     /// <summary>A certificate that was issued in another way has only a name.</summary>
     public static Holder Of(X509Certificate2 certificate)
     {
-        var subject = SubjectName.FromDer(certificate.SubjectName);
+        var subject = SubjectName.FromDer(CertificateNames.Of(certificate).Subject);
         string unit = subject.OrganizationalUnit is [var only] ? only : "";
         if (subject.CommonName.Length == 0 && ClientRole.Parse(unit) is { } role)
             return Client(role.Client, role.Generation) with { IsProxy = true };

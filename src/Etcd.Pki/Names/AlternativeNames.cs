@@ -73,13 +73,18 @@ public sealed record AlternativeNames
     }
 
     /// <exception cref="PkiException">9003: not a list of general names.</exception>
-    public static AlternativeNames FromExtension(ReadOnlyMemory<byte> der)
+    public static AlternativeNames FromExtension(ReadOnlyMemory<byte> der) => Sort(() => AlternativeName.ReadAll(der));
+
+    /// <summary>The names of a certificate; none if it has no such extension, or is of version 1 or 2, where no extension counts.</summary>
+    public static AlternativeNames Of(X509Certificate2 certificate) => Sort(() => CertificateNames.Of(certificate).Alternative);
+
+    private static AlternativeNames Sort(Func<IReadOnlyList<AlternativeName>> read)
     {
         try
         {
-            ILookup<int, AlternativeName> names = AlternativeName.ReadAll(der).ToLookup(static name => name.Kind);
+            ILookup<int, AlternativeName> names = read().ToLookup(static name => name.Kind);
             string[] Texts(int kind) => [.. names[kind].Select(static name => name.Text)];
-            return new AlternativeNames
+            return names.Count == 0 ? None : new AlternativeNames
             {
                 Dns = Texts(AlternativeName.Dns),
                 Emails = Texts(AlternativeName.Mail),
@@ -91,17 +96,6 @@ public sealed record AlternativeNames
         {
             throw new PkiException(PkiErrorCategory.Csr, PkiReason.ParseFailed, malformed.Message);
         }
-    }
-
-    /// <summary>The names of a certificate; none if it has no such extension.</summary>
-    public static AlternativeNames Of(X509Certificate2 certificate)
-    {
-        foreach (X509Extension extension in certificate.Extensions)
-        {
-            if (extension.Oid?.Value == Oid)
-                return FromExtension(extension.RawData);
-        }
-        return None;
     }
 
     private static byte[] ShortestBytes(IPAddress address) =>

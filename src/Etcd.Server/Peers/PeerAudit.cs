@@ -123,7 +123,7 @@ public sealed class PeerAudit(AuditLog? audit, TimeProvider clock, Logger log)
         Requester = new Requester
         {
             Address = address,
-            CertificateName = certificate is null ? null : DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData),
+            CertificateName = certificate is null ? null : CertificateNames.Of(certificate).CommonName,
             CertificateSerial = certificate?.SerialNumber is ['0', '0', _, ..] padded ? padded[2..] : certificate?.SerialNumber,
             Via = "peer",
         },

@@ -174,7 +174,7 @@ internal sealed class CertificateVerifier(
         }
         if (isCaller && Registry?.WhyRejected(leaf) is { } removed)
             return new TlsRefusal(TlsRule.Revoked, "tls: the certificate is revoked", "--ca-dir", removed, leaf);
-        if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(SubjectName.FromDer(leaf.SubjectName).CommonName))
+        if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(CertificateNames.Of(leaf).CommonName))
             return NotAllowed("cert-allowed-cn", settings.AllowedCommonNames, leaf);
         if (settings.AllowedHostnames.Count > 0 && !settings.AllowedHostnames.Any(host => HostMatch.Covers(AlternativeNames.Of(leaf), host)))
             return NotAllowed(settings.Side == TlsSide.Peer ? "cert-allowed-hostname" : "client-cert-allowed-hostname", settings.AllowedHostnames, leaf);

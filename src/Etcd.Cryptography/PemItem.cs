@@ -10,6 +10,9 @@ namespace Etcd.Cryptography;
 /// <param name="Headers">Keys in OpenSSL's old encrypted form have them.</param>
 public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> Headers, byte[] Bytes)
 {
+    /// <summary>The fix for <see cref="DescribeJoined"/>.</summary>
+    public const string JoinedFix = "put a line break before -----BEGIN";
+
     private const string Begin = "-----BEGIN ";
     private const string End = "-----END ";
     private const string Dashes = "-----";
@@ -47,10 +50,17 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
         return blocks;
     }
 
-    /// <summary>Rewrites a text whose blocks are all indented or on one line, as YAML and shells leave them. Go finds no block there, so
-    /// a server must not use this for the CAs that it trusts.</summary>
+    /// <summary>Finds two blocks without a line break between them, as <c>cat</c> joins files that lack their last one.</summary>
+    /// <returns>Null, or words that continue a sentence about the file.</returns>
+    public static string? DescribeJoined(ReadOnlySpan<char> text) => text.IndexOf(Dashes + Begin) is var at and >= 0
+        ? $"has the end of one block and the beginning of the next on line {text[..at].Count('\n') + 1}"
+        : null;
+
+    /// <summary>Rewrites a text whose blocks are joined, or are all indented or on one line, as YAML and shells leave them. Go finds no
+    /// block there, so a server must not use this for the CAs that it trusts.</summary>
     public static string Tidy(string text)
     {
+        text = text.Replace(Dashes + Begin, $"{Dashes}\n{Begin}", StringComparison.Ordinal);
         if (TryRead(text, out _, out _))
             return text;
         var tidy = new StringBuilder();

@@ -11,8 +11,10 @@ public sealed record PemFile(string Setting, string Path, string Text)
     public static PemFile OfClient(string setting, string path, string text) => new(setting, path, PemItem.Tidy(text));
 
     /// <param name="error">Go's text.</param>
-    /// <param name="rest">Continues a sentence that begins with the setting and the file.</param>
-    internal UnusableFileException Reject(string error, string rest) => new(error, $"{Setting}={Path} {rest}");
+    /// <param name="rest">Continues a sentence that begins with the setting and the file. Joined blocks are named in its place, because
+    /// neither of them has been read.</param>
+    internal UnusableFileException Reject(string error, string rest) =>
+        new(error, $"{Setting}={Path} {(PemItem.DescribeJoined(Text) is { } joined ? $"{joined}: {PemItem.JoinedFix}" : rest)}");
 }
 
 /// <summary>A file does not have the certificates or the key that it must have.</summary>

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
@@ -17,7 +18,7 @@ public static class CertificateReader
     public static X509Certificate2 ReadOne(ReadOnlySpan<char> pem)
     {
         if (!PemBlock.TryRead(pem, out PemBlock? block, out ReadOnlySpan<char> rest))
-            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+            throw NoneIn(pem);
         X509Certificate2 certificate = Load(block);
         if (rest.Trim().IsEmpty)
             return certificate;
@@ -32,7 +33,7 @@ public static class CertificateReader
     /// <summary>Reads every certificate of a PEM text; text between the blocks is skipped.</summary>
     /// <exception cref="PkiException">1002 if there is none, 1003 if one is broken.</exception>
     public static IReadOnlyList<X509Certificate2> ReadAll(ReadOnlySpan<char> pem) =>
-        FindAll(pem) is [_, ..] certificates ? certificates : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+        FindAll(pem) is [_, ..] certificates ? certificates : throw NoneIn(pem);
 
     /// <summary>As <see cref="ReadAll"/>, but there may be none.</summary>
     internal static X509Certificate2[] FindAll(ReadOnlySpan<char> pem) =>
@@ -56,7 +57,7 @@ public static class CertificateReader
             // Microsoft's CA writes PKCS#7 under the label CERTIFICATE, so the bytes decide.
             X509Certificate2[] found = [.. PemBlock.ReadAll(text).SelectMany(static block =>
                 TryReadSignedData(block.Bytes) ?? (IsCertificate(block) ? [Load(block)] : []))];
-            return found.Length > 0 ? found : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+            return found.Length > 0 ? found : throw NoneIn(text);
         }
         // Some web pages of CAs show only what stands between BEGIN and END.
         if (Base64.IsValid(text, out int length) && length > 0)
@@ -78,6 +79,12 @@ public static class CertificateReader
             // Damaged, or not a certificate at all: one error covers both.
         }
         throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+    }
+
+    private static PkiException NoneIn(ReadOnlySpan<char> pem)
+    {
+        var error = new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+        return PemItem.DescribeJoined(pem) is { } joined ? error.WithCure($"the file {joined}: {PemItem.JoinedFix}") : error;
     }
 
     private static bool IsCertificate(PemBlock block) => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal);

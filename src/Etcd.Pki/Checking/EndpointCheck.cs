@@ -237,9 +237,7 @@ internal sealed class EndpointCheck(
                 "that is right for a proxy; for another client, use a certificate whose common name is a user");
             return;
         }
-        Add(FindingLevel.Error, complaint,
-            $"etcdctl user add {commonName} --no-password && etcdctl user grant-role {commonName} ROLE, "
-                + "or use a certificate whose common name is a user");
+        Add(FindingLevel.Error, complaint, $"{Fixes.AddUser(commonName)}, or use a certificate whose common name is a user");
     }
 
     private void CheckClock(string answer)

@@ -8,6 +8,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
 
@@ -58,7 +59,14 @@ internal sealed class FileCatalog
         }
         catch (PkiException error)
         {
-            _findings.Add(new Finding(FindingLevel.Error, path, $"cannot be read: {error.Message}", $"check the name, and the mode with: ls -l {path}"));
+            _findings.Add(new Finding(
+                FindingLevel.Error, path, $"cannot be read: {error.Message}",
+                $"check the name, and the mode with: ls -l {ShellWord.Quote(path)}"));
+            return;
+        }
+        if (PemItem.DescribeJoined(text) is { } joined)
+        {
+            _findings.Add(new Finding(FindingLevel.Error, path, joined, PemItem.JoinedFix));
             return;
         }
         IReadOnlyList<PemItem> blocks = PemItem.ReadAll(text);
@@ -66,7 +74,8 @@ internal sealed class FileCatalog
         {
             _findings.Add(new Finding(
                 FindingLevel.Error, path, "is not a PEM file: it has no -----BEGIN …----- block",
-                $"if it is DER: openssl x509 -inform der -in {path} -out {Path.ChangeExtension(path, ".pem")} # pkey for a key"));
+                $"if it is DER: openssl x509 -inform der -in {ShellWord.Quote(path)} "
+                + $"-out {ShellWord.Quote(Path.ChangeExtension(path, ".pem"))} # pkey for a key"));
             return;
         }
         using X509Certificate2? first = blocks
@@ -131,7 +140,11 @@ internal sealed class FileCatalog
             return;
         const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
         if ((File.GetUnixFileMode(path) & Others) != UnixFileMode.None)
-            _findings.Add(new Finding(FindingLevel.Warning, path, "is a private key that every user of this machine can read", $"chmod 600 {path}"));
+        {
+            _findings.Add(new Finding(
+                FindingLevel.Warning, path, "is a private key that every user of this machine can read",
+                $"chmod 600 {ShellWord.Quote(path)}"));
+        }
     }
 
     // The words that the documents and our own set-up use in file names.

@@ -29,10 +29,14 @@ internal sealed class Fixes
             "its member renews it while it runs; if it runs, see why it cannot: etcdctl doctor",
         { OrganizationalUnit: [var unit] } when unit.StartsWith(ClusterCertificates.ClientUnit, StringComparison.Ordinal) =>
             expired && Holder.Of(certificate) is var client
-                ? $"as root: etcdctl client add {ShellWord.Quote(client.Name)}{(client.IsProxy ? " --proxy" : "")}"
+                ? $"as root: etcdctl client add {AsArgument(client.Name, client.IsProxy ? " --proxy" : "")}"
                 : "with its settings: etcdctl client renew",
         _ => null,
     };
+
+    /// <summary>Adds the user that a certificate names.</summary>
+    public static string AddUser(string commonName) =>
+        $"etcdctl user add {AsArgument(commonName, " --no-password")} && etcdctl user grant-role {AsArgument(commonName, "")} ROLE";
 
     /// <summary>Issues a certificate again for the same key, with other names or another usage.</summary>
     public string Reissue(string path, X509Certificate2 certificate, EtcdRole role, IEnumerable<string> moreHosts)
@@ -52,7 +56,9 @@ internal sealed class Fixes
         if (KeySpec.Of(certificate.PublicKey) is { } type && type.IsMlDsa())
             request.Name("key").BeginObject().Member("algo", type.Algorithm).Name("size").Number(type.Bits).EndObject();
         request.EndObject();
-        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(path, role, certificate, [])} - "
+        // The echo of some shells takes backslashes as escapes, with which a name could end its JSON string.
+        string json = request.ToString(), print = json.Contains('\\', StringComparison.Ordinal) ? "printf %s" : "echo";
+        return $"{print} {ShellWord.Quote(json)} | cfssl gencert {Authority(path, role, certificate, [])} - "
             + $"| cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
@@ -72,6 +78,11 @@ internal sealed class Fixes
         (string usual, string other) = certificatePath.EndsWith(".pem", StringComparison.Ordinal) ? (cfssls, openSsls) : (openSsls, cfssls);
         return !File.Exists(usual) && File.Exists(other) ? other : usual;
     }
+
+    /// <summary>A name from a certificate as a command's argument. One that looks like a flag follows <c>--</c>.</summary>
+    /// <param name="flags">Empty, or flags with a blank before each.</param>
+    private static string AsArgument(string name, string flags) =>
+        name.StartsWith('-') ? $"{flags} -- {ShellWord.Quote(name)}".TrimStart() : ShellWord.Quote(name) + flags;
 
     // cfssljson chooses the endings of its files, and kubeadm, for one, has others.
     private static string Move(string written, string wanted) => written == wanted ? "" : $" && mv {ShellWord.Quote(written)} {ShellWord.Quote(wanted)}";

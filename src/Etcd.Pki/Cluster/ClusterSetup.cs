@@ -26,7 +26,8 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         var layout = new ClusterLayout(plan.Directory);
         if (new CaRotation(plan.Directory, clock, log).IsUnderWay)
             throw new PkiException(
-                $"{layout.Root}: the authority is being rotated", $"finish it first: etcdctl pki rotate --out {plan.Directory}");
+                $"{layout.Root}: the authority is being rotated",
+                $"finish it first: etcdctl pki rotate --out {ShellWord.Quote(plan.Directory)}");
         CheckKeyType(plan, layout);
         PairPath client = layout.ClientOf(plan.ClientName);
         if (plan.Members.Any(static member => member.Name == "clients") && (client != layout.Client || layout.Clients().Skip(1).Any()))

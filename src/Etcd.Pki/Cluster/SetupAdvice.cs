@@ -70,5 +70,5 @@ internal static class SetupAdvice
 
     private static string Script(string target) => $"sh {Quote($"{target}/{MachineScript.FileName}")}";
 
-    private static string Ssh(ClusterMember member, string command) => $"ssh root@{member.Address} {Quote(command)}";
+    private static string Ssh(ClusterMember member, string command) => $"ssh {Quote($"root@{member.Address}")} {Quote(command)}";
 }

@@ -97,7 +97,11 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
         if (File.Exists(HostFile(name, "crt")))
             throw new PkiException("Certificate has existed!");
         if (!File.Exists(HostFile(name, "csr")))
-            throw new PkiException($"Get certificate request error: stat {HostFile(name, "csr")}: no such file or directory", $"make it first: etcdctl pki new-cert {name}");
+        {
+            throw new PkiException(
+                $"Get certificate request error: stat {HostFile(name, "csr")}: no such file or directory",
+                $"make it first: etcdctl pki new-cert {ShellWord.Quote(name)}");
+        }
         RequireCa();
         Csr csr = CsrReader.Read(InputFile.ReadText(HostFile(name, "csr")));
         using X509Certificate2 ca = CertificateReader.ReadOne(InputFile.ReadText(CaFile));

@@ -6,6 +6,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Text;
 using static Etcd.Pki.Files.FileReplacement;
 
 namespace Etcd.Pki.Managed;
@@ -104,7 +105,8 @@ internal sealed class ManagedFiles(IFileSystem disk)
         catch (PkiException error)
         {
             throw error.IsUnsupportedKey() ? error.About($"the key in {path}")
-                : new PkiException($"{path} is not a usable key: {error.Message}", $"remove it, and a new one is made: rm {path}");
+                : new PkiException(
+                    $"{path} is not a usable key: {error.Message}", $"remove it, and a new one is made: rm {ShellWord.Quote(path)}");
         }
     }
 

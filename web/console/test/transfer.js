@@ -59,6 +59,8 @@ await part('import: a bad file writes nothing', {}, async (page) => {
   for (const [content, message] of [
     ['', 'The file is empty.'],
     [after(good).slice(0, -5), 'not JSON, or it is cut off'],
+    ['['.repeat(100_000), 'nested more than 64 deep'],
+    [`{"kvs":[${'0,'.repeat(14_000_000)}0]}`, 'more than 14 million values'],
     ['{"/a":"b"}', 'no list "kvs"'],
     ['{"header":{},"count":3}', 'The file has no keys.'],
     [JSON.stringify({ kvs: [good], more: true }), 'without --limit'],

@@ -9,6 +9,9 @@ export interface FileKey {
 
 /** Browsers have no longer strings. */
 const mostFileBytes = 500 << 20;
+/** An export is three levels deep, and has seven values for each key. */
+const mostDepth = 64;
+const mostValues = 14_000_000;
 const fields = ['key', 'value', 'lease', 'version', 'create_revision', 'mod_revision'];
 const howTo = 'Export the keys here, or with: etcdctl get PREFIX --prefix -w json';
 
@@ -39,10 +42,28 @@ function decode(bytes: Uint8Array): string {
 
 function parse(text: string): unknown {
   if (text.trim() === '') throw new Error(`The file is empty. ${howTo}`);
+  checkShape(text);
   try {
     return JSON.parse(text);
   } catch (error) {
     throw new Error(`The file is not JSON, or it is cut off (${(error as Error).message}). ${howTo}`);
+  }
+}
+
+/** Counts before `JSON.parse` builds an object for each value, which would end the tab. */
+function checkShape(text: string): void {
+  let depth = 0;
+  let values = 0;
+  let isQuoted = false;
+  for (let at = 0; at < text.length; at++) {
+    const letter = text[at];
+    if (letter === '"') isQuoted = !isQuoted;
+    else if (isQuoted) at += letter === '\\' ? 1 : 0;
+    else if (letter === '}' || letter === ']') depth--;
+    else if (letter === '{' || letter === '[' || letter === ',') {
+      if (letter !== ',' && ++depth > mostDepth) throw new Error(`The file is nested more than ${mostDepth} deep. ${howTo}`);
+      if (++values > mostValues) throw new Error('The file has more than 14 million values. Export longer prefixes, one by one.');
+    }
   }
 }
 

@@ -22,6 +22,10 @@ public static class YamlFile
             root = document as YamlMap;
             return root is not null ? null : $"{path} {FindStrayCharacter(content) ?? $"line {document.Line}: {NotSettings(document)}"}";
         }
+        catch (YamlLimitException limit)
+        {
+            return $"{path} line {limit.Start.Line}: {limit.Message}";
+        }
         catch (YamlException) when (FindStrayCharacter(content) is { } stray)
         {
             return $"{path} {stray}";
@@ -47,6 +51,7 @@ public static class YamlFile
     internal static string DescribeUnreadable(string path, Exception exception) => exception switch
     {
         TextEncodingException => $"{path}: {exception.Message}",
+        InputTooLargeException => exception.Message,
         FileNotFoundException or DirectoryNotFoundException => $"open {path}: no such file or directory",
         _ when AccessProblem.FindForReading(path) is { } problem => $"open {path}: permission denied: {problem.Reason}",
         _ => $"open {path}: {exception.Message.TrimEnd('.')}",

@@ -23,17 +23,23 @@ public sealed record YamlMap(IReadOnlyList<(string Key, YamlItem Value)> Pairs, 
 }
 
 /// <summary>Builds the items of a document's first value. YamlDotNet's own tree refuses what Go's reader takes: repeated keys.</summary>
+/// <remarks>Its limits count an alias as the value that it stands for, so whoever walks the items needs no limits of its own.</remarks>
 public sealed class YamlReader
 {
+    public const int MaxDepth = 64, MaxValues = 100_000, MaxCharacters = 4 << 20;
+
     private const string MergeKey = "<<";
 
     private readonly Parser _parser;
-    private readonly Dictionary<AnchorName, YamlItem> _anchors = [];
+    private readonly Dictionary<AnchorName, Anchored> _anchors = [];
+    // The lists and maps around the present value, and the most that any value has had since the present one began.
+    private int _depth, _deepest;
+    private int _values, _characters;
 
     private YamlReader(string text) => _parser = new Parser(new StringReader(text));
 
     /// <returns>Null for an empty document.</returns>
-    /// <exception cref="YamlException">That is not YAML.</exception>
+    /// <exception cref="YamlException">That is not YAML, or it is beyond a limit (<see cref="YamlLimitException"/>).</exception>
     public static YamlItem? Read(string text)
     {
         var reader = new YamlReader(text);
@@ -43,17 +49,44 @@ public sealed class YamlReader
 
     private YamlItem ReadItem()
     {
-        if (_parser.Current is AnchorAlias alias && _parser.MoveNext())
-            return _anchors.TryGetValue(alias.Value, out YamlItem? known) ? known : throw new YamlException(alias.Start, alias.End, $"unknown anchor '{alias.Value}' referenced");
+        if (_parser.Current is AnchorAlias alias)
+            return ReadAlias(alias);
+        (int values, int characters, int deepest) = (_values, _characters, _deepest);
+        int levels = _parser.Current is SequenceStart or MappingStart ? 1 : 0;
+        _deepest = 0;
+        Count(values: 1, (_parser.Current as Scalar)?.Value.Length ?? 0, levels);
+        _depth += levels;
         (AnchorName anchor, YamlItem item) = _parser.Current switch
         {
             SequenceStart start => (start.Anchor, ReadList()),
             MappingStart start => (start.Anchor, ReadMap()),
             _ => ReadText(),
         };
+        _depth -= levels;
         if (!anchor.IsEmpty)
-            _anchors[anchor] = item;
+            _anchors[anchor] = new Anchored(item, _values - values, _characters - characters, _deepest - _depth);
+        _deepest = Math.Max(_deepest, deepest);
         return item;
+    }
+
+    private YamlItem ReadAlias(AnchorAlias alias)
+    {
+        if (!_anchors.TryGetValue(alias.Value, out Anchored? known))
+            throw new YamlException(alias.Start, alias.End, $"unknown anchor '{alias.Value}' referenced");
+        Count(known.Values, known.Characters, known.Levels);
+        _parser.MoveNext();
+        return known.Item;
+    }
+
+    private void Count(int values, int characters, int levels)
+    {
+        (_values, _characters, _deepest) = (_values + values, _characters + characters, Math.Max(_deepest, _depth + levels));
+        string? problem = _deepest > MaxDepth ? $"lists and maps are nested more than {MaxDepth} deep"
+            : _values > MaxValues ? $"there are more than {MaxValues} keys and values, counting each use of an alias"
+            : _characters > MaxCharacters ? $"the values have more than {MaxCharacters} characters, counting each use of an alias"
+            : null;
+        if (problem is not null)
+            throw new YamlLimitException(_parser.Current!.Start, problem);
     }
 
     private (AnchorName Anchor, YamlItem Item) ReadText()
@@ -84,6 +117,7 @@ public sealed class YamlReader
         long line = _parser.Consume<MappingStart>().Start.Line;
         List<(string Key, YamlItem Value)> pairs = [], merged = [];
         List<(string, long)> repeated = [];
+        Dictionary<string, int> lastPlaces = new(StringComparer.Ordinal);
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             YamlItem keyItem = ReadItem();
@@ -94,12 +128,19 @@ public sealed class YamlReader
                 merged.AddRange(other.Pairs);
                 continue;
             }
-            if (pairs.RemoveAll(pair => pair.Key == key) > 0)
+            if (lastPlaces.ContainsKey(key))
                 repeated.Add((key, keyItem.Line));
+            lastPlaces[key] = pairs.Count;
             pairs.Add((key, value));
         }
         // What the map says itself wins over what it merges.
-        pairs.InsertRange(0, merged.Where(pair => !pairs.Exists(own => own.Key == pair.Key)));
-        return new YamlMap(pairs, line) { Repeated = repeated };
+        merged.RemoveAll(pair => lastPlaces.ContainsKey(pair.Key));
+        return new YamlMap([.. merged, .. pairs.Where((pair, place) => lastPlaces[pair.Key] == place)], line) { Repeated = repeated };
     }
+
+    /// <summary>A value that has an anchor, and what each alias of it adds to the document.</summary>
+    private sealed record Anchored(YamlItem Item, int Values, int Characters, int Levels);
 }
+
+/// <summary>The text may well be YAML, but it is larger or deeper than <see cref="YamlReader"/> allows.</summary>
+public sealed class YamlLimitException(Mark place, string problem) : YamlException(place, place, problem);

@@ -24,6 +24,10 @@ internal static class LimitsText
                 var other => throw Mistake(other.Line, "the file must be a list; begin each limit with '- '"),
             };
         }
+        catch (YamlLimitException limit)
+        {
+            throw Mistake(limit.Start.Line, limit.Message);
+        }
         catch (YamlException problem)
         {
             throw Mistake(problem.Start.Line, $"{problem.Message.TrimEnd('.')}; indent with spaces, and put values such as \"*\" in quotes");

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Files;
+
 namespace Etcd.Cli;
 
 /// <summary>File errors in Go's words.</summary>
@@ -15,6 +17,7 @@ public static class FileProblem
         FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
         UnauthorizedAccessException when Directory.Exists(file) => "is a directory",
         UnauthorizedAccessException => "permission denied",
+        InputTooLargeException tooLarge => tooLarge.Reason,
         _ => problem.Message,
     };
 }

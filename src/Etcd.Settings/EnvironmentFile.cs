@@ -67,7 +67,7 @@ public static class EnvironmentFile
     {
         try
         {
-            return decode(File.ReadAllBytes(path));
+            return decode(InputLimit.Settings.Read(path));
         }
         catch (Exception problem) when (problem is TextEncodingException or IOException or UnauthorizedAccessException)
         {

@@ -103,7 +103,7 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
     {
         try
         {
-            return Convert.FromBase64String(File.ReadAllText(Path));
+            return Convert.FromBase64String(InputLimit.Secret.ReadText(Path));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException)
         {

@@ -1,4 +1,5 @@
 using Etcd.Client;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 using Etcd.Tls;
@@ -27,7 +28,7 @@ internal sealed class BitnamiVariables(IReadOnlyDictionary<string, string> envir
             try
             {
                 return this["ETCD_ROOT_PASSWORD_FILE"] is { Length: > 0 } file
-                    ? File.ReadAllText(file).TrimEnd('\r', '\n')
+                    ? InputLimit.Secret.ReadText(file).TrimEnd('\r', '\n')
                     : this["ETCD_ROOT_PASSWORD"];
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

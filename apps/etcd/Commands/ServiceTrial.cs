@@ -217,7 +217,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
         ClusterSetup.CreateFolder(folder, isPrivate: true);
         foreach (UnitCredential credential in _credentials.Values.Where(static each => File.Exists(each.Path)))
         {
-            byte[] secret = credential.IsEncrypted ? credential.Decrypt() : File.ReadAllBytes(credential.Path);
+            byte[] secret = credential.IsEncrypted ? credential.Decrypt() : InputLimit.Secret.Read(credential.Path);
             string copy = WritePrivate(Path.Join(Credentials, credential.Name), secret);
             owner?.Take(copy);
         }

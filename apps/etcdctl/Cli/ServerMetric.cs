@@ -3,6 +3,7 @@ using System.Net.Security;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Files;
 using Etcd.Networking.Dialling;
 using Etcd.Protocol.Monitoring;
 using Etcdctl.Globals;
@@ -78,6 +79,7 @@ internal sealed class ServerMetric(string name)
             SslOptions = tls ?? ServerCertificateCheck.DefaultOptions(),
             UseProxy = false,
         });
+        http.MaxResponseContentBufferSize = InputLimit.Response.MaxBytes;
         try
         {
             return await http.GetStringAsync(new Uri(server, path), cancellationToken);

@@ -33,12 +33,10 @@ internal sealed class TypedInput(Stream input) : SequentialStream
         bool isMarked = begun is [0xEF, 0xBB] or [0xFF, 0xFE] or [0xFE, 0xFF] or [0, _] or [_, 0];
         if (!isMarked)
             return new MemoryStream(begun);
-        using var all = new MemoryStream();
-        all.Write(begun);
-        input.CopyTo(all);
+        byte[] all = [.. begun, .. LineReader.ReadAll(input, InputLimit.Lines)];
         try
         {
-            return new MemoryStream(TextFile.ToUtf8(all.GetBuffer().AsSpan(0, (int)all.Length)));
+            return new MemoryStream(TextFile.ToUtf8(all));
         }
         catch (TextEncodingException problem)
         {

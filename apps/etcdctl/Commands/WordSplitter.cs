@@ -26,8 +26,8 @@ internal static class WordSplitter
         return words;
     }
 
-    /// <summary>Whether the line ends inside a word in quotes.</summary>
-    public static bool IsOpen(string line)
+    /// <summary>The quote of the word inside which the line ends; null if it ends outside of quotes.</summary>
+    public static char? OpenQuote(string line)
     {
         int at = 0;
         while (at < line.Length)
@@ -39,13 +39,13 @@ internal static class WordSplitter
             }
             int end = line[at] switch { '"' => EndOfDoubleQuoted(line, at), '\'' => line.IndexOf('\'', at + 1) + 1, _ => line.Length };
             if (end <= 0)
-                return true;
+                return line[at];
             if (line[at] is not ('"' or '\''))
                 _ = Plain(line, ref at);
             else
                 at = end;
         }
-        return false;
+        return null;
     }
 
     private static string Unquote(string quoted, ref int at, int end)

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Files;
+
 namespace Etcd.Archive.Stores.S3;
 
 /// <summary>The settings of AWS's config file that its other tools follow and its SDK for .NET does not.</summary>
@@ -11,7 +13,7 @@ internal sealed record AwsProfile(string? CaBundle, string? AddressingStyle)
         if (Variable("AWS_PROFILE") is null && Variable("AWS_DEFAULT_PROFILE") is { } chosen)
             Environment.SetEnvironmentVariable("AWS_PROFILE", chosen);
         string path = ExpandHome(Variable("AWS_CONFIG_FILE") ?? "~/.aws/config");
-        return Parse(File.Exists(path) ? File.ReadLines(path) : [], Variable("AWS_PROFILE") ?? "default");
+        return Parse(File.Exists(path) ? InputLimit.Settings.ReadLines(path) : [], Variable("AWS_PROFILE") ?? "default");
     }
 
     /// <summary>Removes the white space around AWS's variables before the SDK reads them. A Secret that was made with echo ends with a

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Client.Connections;
 
@@ -61,5 +62,5 @@ internal sealed class TlsFiles
         }
     }
 
-    private byte[][] ReadAll() => [.. _files.Select(static file => file is null ? [] : File.ReadAllBytes(file))];
+    private byte[][] ReadAll() => [.. _files.Select(static file => file is null ? [] : InputLimit.Pem.ReadKeepingPipes(file))];
 }

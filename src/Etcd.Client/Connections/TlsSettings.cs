@@ -35,5 +35,5 @@ internal static class TlsSettings
     }
 
     private static PemFile Read(string parameter, string file) =>
-        PemFile.OfClient(parameter, file, TextFile.DecodePem(File.ReadAllBytes(file)));
+        PemFile.OfClient(parameter, file, TextFile.DecodePem(InputLimit.Pem.ReadKeepingPipes(file)));
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.Cryptography.Certificates;
@@ -49,7 +50,7 @@ public static class SystemAuthorities
     {
         try
         {
-            return File.ReadAllText(path);
+            return InputLimit.Pem.ReadText(path);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

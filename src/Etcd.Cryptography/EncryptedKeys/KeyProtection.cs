@@ -35,7 +35,7 @@ public sealed record KeyProtection(string PasswordPath, string Setting = "--" + 
 
     public static bool IsSealed(byte[] content) => IsSealed(TextFile.DecodePem(content));
 
-    public static bool IsSealedFile(string path) => File.Exists(path) && IsSealed(File.ReadAllBytes(path));
+    public static bool IsSealedFile(string path) => File.Exists(path) && IsSealed(InputLimit.Pem.Read(path));
 
     /// <summary>Whether the first private key of a PEM text is encrypted.</summary>
     public static bool IsEncrypted(string pem) => pem.Split("PRIVATE KEY-----", 3) is [var before, var body, ..]

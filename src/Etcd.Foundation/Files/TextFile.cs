@@ -11,10 +11,10 @@ public static class TextFile
 {
     private const char Mark = '\uFEFF';
 
-    /// <summary>Reads and decodes a whole file.</summary>
+    /// <summary>Reads and decodes a whole file, of at most <see cref="InputLimit.Settings"/>.</summary>
     /// <exception cref="TextEncodingException">Not text in UTF-8 or UTF-16.</exception>
     /// <exception cref="IOException">The file cannot be read; <see cref="UnauthorizedAccessException"/> where this user may not.</exception>
-    public static string Read(string path) => Decode(File.ReadAllBytes(path));
+    public static string Read(string path) => Decode(InputLimit.Settings.Read(path));
 
     /// <summary>The text without marks, each line ended by <c>\n</c>.</summary>
     /// <exception cref="TextEncodingException">Not text in UTF-8 or UTF-16.</exception>

@@ -67,7 +67,7 @@ internal static class SharedSettings
         foreach (string flag in FileFlags)
         {
             if (options.Given.GetValueOrDefault(flag) is { Length: > 0 } value && PathIn(flag, value) is { } path)
-                shared.Files[flag] = WithoutPrivateKeys(File.ReadAllBytes(path));
+                shared.Files[flag] = WithoutPrivateKeys(InputLimit.Pem.Read(path));
         }
         foreach (string name in ServiceVariables.Addresses)
         {

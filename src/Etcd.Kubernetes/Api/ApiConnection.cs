@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Networking.Dialling;
 using Etcd.Server.Boot;
@@ -171,7 +172,7 @@ internal sealed class ApiConnection : IDisposable
     {
         try
         {
-            return File.ReadAllText(Path.Combine(_accountFolder, name)).Trim();
+            return InputLimit.Secret.ReadText(Path.Combine(_accountFolder, name)).Trim();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

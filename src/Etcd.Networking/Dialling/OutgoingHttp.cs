@@ -33,7 +33,7 @@ public static class OutgoingHttp
         try
         {
             string[] files = Directory.Exists(path) ? Directory.GetFiles(path, "*", depth) : [path];
-            var pool = CertificatePool.FromPem(files.Select(static file => TextFile.DecodePem(File.ReadAllBytes(file))));
+            var pool = CertificatePool.FromPem(files.Select(static file => TextFile.DecodePem(InputLimit.Pem.Read(file))));
             return pool.IsEmpty ? throw new AuthenticationException($"{path} has no certificate in PEM format") : pool;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Files;
 
@@ -16,8 +17,11 @@ public static class InputFile
             throw new PkiException($"read {path}: is a directory", $"{path} is a folder; name a file in it");
         try
         {
-            using FileStream file = File.OpenRead(path);
-            return ReadAll(file, path);
+            return InputLimit.Pem.ReadKeepingPipes(path);
+        }
+        catch (InputTooLargeException)
+        {
+            throw TooLarge(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
@@ -32,22 +36,23 @@ public static class InputFile
     /// <exception cref="PkiException">More than <see cref="LargestBytes"/>.</exception>
     public static byte[] ReadAll(Stream input, string name)
     {
-        using var bytes = new MemoryStream();
-        byte[] buffer = new byte[64 * 1024];
-        while (input.Read(buffer) is var count and > 0)
+        try
         {
-            bytes.Write(buffer, 0, count);
-            if (bytes.Length > LargestBytes)
-                throw new PkiException($"read {name}: more than {LargestBytes / 1024 / 1024} MiB");
+            return InputLimit.Pem.Read(input, name);
         }
-        return bytes.ToArray();
+        catch (InputTooLargeException)
+        {
+            throw TooLarge(name);
+        }
     }
+
+    private static PkiException TooLarge(string name) => new($"read {name}: more than {LargestBytes / 1024 / 1024} MiB");
 
     internal static string? CureFor(string path, Exception error) => error switch
     {
         _ when path.Length == 0 => null, // The path is empty, and only the caller knows which setting is missing.
         FileNotFoundException or DirectoryNotFoundException => $"there is no {Path.GetFullPath(path)}: check the path",
-        UnauthorizedAccessException => $"this user may not read {path}: see ls -l {path}",
+        UnauthorizedAccessException => $"this user may not read {path}: see ls -l {ShellWord.Quote(path)}",
         _ => null,
     };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Text;
@@ -29,7 +30,7 @@ public sealed class SigningPolicyReader
         byte[] json;
         try
         {
-            json = File.ReadAllBytes(path);
+            json = InputLimit.Settings.Read(path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

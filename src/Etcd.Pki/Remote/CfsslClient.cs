@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
@@ -29,7 +30,10 @@ public sealed class CfsslClient : IDisposable
         {
             SslOptions = tls.ToOptions(),
             Proxy = new Networking.Dialling.EnvironmentProxy(),
-        });
+        })
+        {
+            MaxResponseContentBufferSize = InputLimit.Pem.MaxBytes,
+        };
     }
 
     /// <summary>Asks for a certificate.</summary>

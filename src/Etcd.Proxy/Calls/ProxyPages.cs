@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Etcd.Client;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
@@ -49,7 +50,8 @@ internal sealed class ProxyPages(EtcdClient cluster, HttpMessageInvoker members,
             {
                 using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(UrlOf(endpoint), "/metrics"));
                 using HttpResponseMessage answer = await members.SendAsync(request, limit.Token);
-                byte[] text = await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(limit.Token);
+                await answer.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(InputLimit.Response.MaxBytes, limit.Token);
+                byte[] text = await answer.Content.ReadAsByteArrayAsync(limit.Token);
                 await PlainReply.BodyAsync(context, "text/plain; version=0.0.4", text);
                 return;
             }

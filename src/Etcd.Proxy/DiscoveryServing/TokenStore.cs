@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Foundation.Files;
 using Etcd.Proxy.Forwarding;
 using Microsoft.AspNetCore.Http;
 
@@ -41,6 +42,7 @@ internal sealed class TokenStore(DiscoveryOptions options, HttpMessageInvoker cl
         });
         if (!answer.IsSuccessStatusCode)
         {
+            await answer.Content.LoadIntoBufferAsync(InputLimit.Settings.MaxBytes, cancellationToken);
             string text = await answer.Content.ReadAsStringAsync(cancellationToken);
             string hint = answer.StatusCode == HttpStatusCode.NotFound && !text.Contains("errorCode", StringComparison.Ordinal) ? "; the etcd that the service uses must serve the v2 API (--enable-v2)" : "";
             throw new HttpRequestException($"{method} {Folder}{pathAndQuery} answered {(int)answer.StatusCode}: {text.Trim()}{hint}");

@@ -78,7 +78,7 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
             return [];
         try
         {
-            return File.ReadAllBytes(path);
+            return InputLimit.Pem.Read(path);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {

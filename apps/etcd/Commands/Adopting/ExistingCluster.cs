@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
@@ -31,7 +32,7 @@ internal sealed record ExistingCluster(StoredMember Self, IReadOnlyList<StoredMe
             ConnectCallback = async (call, token) =>
                 new NetworkStream(await source.ConnectAsync(call.DnsEndPoint, isForPolling: false, token), ownsSocket: true),
         };
-        using var http = new HttpClient(handler) { Timeout = s_limit };
+        using var http = new HttpClient(handler) { Timeout = s_limit, MaxResponseContentBufferSize = InputLimit.Response.MaxBytes };
 
         string ownUrl = options.Member.PeerUrls[0];
         StoredMember[] members = Parse(await GetAsync(options.Name, ownUrl, "/members") ?? "[]");

@@ -22,14 +22,18 @@ internal static class TxnCommand
             throw Invocation.BadArguments("txn command does not accept argument");
         var request = new TxnRequest();
         Prompt(invocation, "compares:");
-        var lines = new TxnLines(new TypedInput(invocation.Terminal.In));
-        foreach (string line in lines.ReadList(TxnParser.IsOpenCompare))
+        var typed = new TypedInput(invocation.Terminal.In);
+        // A buffer would also take the password, which follows the transaction.
+        string user = invocation.Globals.Text("user");
+        bool asksPassword = user.Length > 0 && !user.Contains(':') && invocation.Globals.Text("password").Length == 0;
+        var lines = new TxnLines(asksPassword ? typed : new BufferedStream(typed));
+        foreach (string line in lines.ReadList(TxnParser.OpenQuote))
             request.Compare.Add(TxnParser.ParseCompare(line));
         Prompt(invocation, "success requests (get, put, del):");
-        foreach (string line in lines.ReadList(WordSplitter.IsOpen))
+        foreach (string line in lines.ReadList(WordSplitter.OpenQuote))
             request.Success.Add(TxnParser.ParseOperation(line));
         Prompt(invocation, "failure requests (get, put, del):");
-        foreach (string line in lines.ReadList(WordSplitter.IsOpen))
+        foreach (string line in lines.ReadList(WordSplitter.OpenQuote))
             request.Failure.Add(TxnParser.ParseOperation(line));
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.Txn(await client.Kv.TxnAsync(request, invocation.Interrupted));

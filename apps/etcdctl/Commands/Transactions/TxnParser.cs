@@ -7,8 +7,8 @@ namespace Etcdctl.Commands.Transactions;
 /// <summary>Reads the lines of a transaction: <c>mod("key") &gt; "5"</c>, <c>put key value</c>, …</summary>
 internal static class TxnParser
 {
-    /// <summary>Whether a comparison ends inside quotes.</summary>
-    public static bool IsOpenCompare(string line)
+    /// <summary>The quote inside which a comparison ends; null if it ends outside of quotes.</summary>
+    public static char? OpenQuote(string line)
     {
         bool isOpen = false;
         for (int at = 0; at < line.Length; at++)
@@ -18,7 +18,7 @@ internal static class TxnParser
             else if (line[at] == '"')
                 isOpen = !isOpen;
         }
-        return isOpen;
+        return isOpen ? '"' : null;
     }
 
     public static Compare ParseCompare(string line)

@@ -1,7 +1,14 @@
 using System.Runtime.InteropServices;
 using Cfssl;
 using Cfssl.Commands;
+using Etcd.Cli.Text;
 using Etcd.Pki.Tools;
+
+if (PathBytes.InProcess(args) is { } notText)
+{
+    ToolConsole.OfProcess().Error.WriteLine(notText);
+    return 1;
+}
 
 // The program cfssl-certinfo is a copy of this one. The process has the path of ld.so if it was started through that.
 var certInfo = new CertInfoCommand();

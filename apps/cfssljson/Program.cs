@@ -1,4 +1,10 @@
 using Cfssljson;
+using Etcd.Cli.Text;
 using Etcd.Pki.Tools;
 
+if (PathBytes.InProcess(args) is { } notText)
+{
+    ToolConsole.OfProcess().Error.WriteLine(notText);
+    return 1;
+}
 return CfssljsonProgram.Run(args, ToolConsole.OfProcess());

@@ -9,6 +9,7 @@ using Etcd.Foundation.Platform;
 using Etcd.Hosting;
 using Etcd.Hosting.Commands;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.DiscoveryServing;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
@@ -46,6 +47,8 @@ internal static class Program
 
     private static async Task<int> RunAsync(string[] arguments)
     {
+        if (Cli.Text.PathBytes.InProcess(arguments, IsSetting) is { } notText)
+            return Print(StandardStream.OpenError(), $"etcd: {notText}\n", Refused);
         if (BitnamiScripts.Find(CalledAs(), arguments) is var (script, rest))
             return await RunBitnamiScriptAsync(script, rest);
         if (arguments is ["init" or "join" or "adopt" or "check" or "secret" or "rehearse", ..])
@@ -65,6 +68,10 @@ internal static class Program
         }
         return await RunServerAsync(CommandLine.Parse(arguments, ProcessVariables.ReadAll()), ServerStart.RunAsync);
     }
+
+    /// <summary>The variables of flags, and those by which Bitnami's image, the discovery service and the commands name files.</summary>
+    private static bool IsSetting(string variable) => FlagTable.FindVariable(variable) is not null
+        || variable.Split('_') is ["DISC", ..] or ["ETCD" or "ETCDCTL", .., "FILE" or "DIR" or "CACERT" or "CERT" or "KEY"];
 
     private static async Task<int> RunBitnamiScriptAsync(string script, string[] arguments)
     {

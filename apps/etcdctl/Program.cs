@@ -29,7 +29,10 @@ internal static class Program
             return ApiChoice.IsV2(root, arguments, terminal)
                 ? await V2CommandLine.RunAsync(V2Root.Create(), arguments, terminal, interruption)
                 : await CommandLine.RunAsync(
-                    root, arguments, terminal, interruption, (command, flags) => running = new Invocation(command, flags, terminal, interruption.Token));
+                    root, arguments, terminal, interruption,
+                    (command, flags) => running = PathCheck.Find(command, flags, terminal) is { } problem
+                        ? throw Invocation.BadArguments(problem)
+                        : new Invocation(command, flags, terminal, interruption.Token));
         }
         catch (ExitException exit)
         {

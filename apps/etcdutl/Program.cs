@@ -17,7 +17,11 @@ internal static class Program
     /// <summary>Runs one command line; the part of <see cref="Main"/> that tests can call.</summary>
     public static Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, Interruption interruption) =>
         ComplainAsync(terminal, interruption.Token, () => CommandLine.RunAsync(
-            RootCommand.Create(), arguments, terminal, interruption, (_, flags) => new Invocation(flags, terminal, interruption.Token)));
+            RootCommand.Create(), arguments, terminal, interruption, (command, flags) =>
+            {
+                PathCheck.Apply(command, flags, terminal);
+                return new Invocation(flags, terminal, interruption.Token);
+            }));
 
     /// <summary>Runs a command and turns an error into a line, a hint and an exit code. etcdctl uses it for the commands that moved from
     /// there to etcdutl.</summary>

@@ -18,7 +18,7 @@ public static class ConsoleProgram
             interruption.Listen();
         var terminal = new Terminal(
             StandardStream.OpenInput(), new ByteWriter(StandardStream.OpenOutput()), new ByteWriter(StandardStream.OpenError()),
-            ProcessVariables.ReadAll())
+            RawArguments.ReadVariables())
         {
             IsConsole = true,
             IsErrorOnScreen = static () => !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb",

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.Versioning;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Foundation.Platform;
@@ -22,26 +23,15 @@ internal static class ChildProcess
         terminal.Out.Flush();
         try
         {
-            ProcessStartInfo start = Programs.Prepare(command[0], command.Skip(1));
-            start.RedirectStandardOutput = start.RedirectStandardError = !terminal.IsConsole;
-            foreach ((string name, string value) in variables)
-                start.Environment[name] = value;
-            using Process process = Process.Start(start)!;
-            Task copying = terminal.IsConsole ? Task.CompletedTask : Task.WhenAll(
-                CopyAsync(process.StandardOutput.BaseStream, terminal.Out), CopyAsync(process.StandardError.BaseStream, terminal.Error));
-            using (stopping.Register(() => Signals.AskToEnd(process)))
-            {
-                if (!await EndsBeforeAsync(process, stopping, cancellationToken))
-                    process.Kill(entireProcessTree: true);
-                await process.WaitForExitAsync(cancellationToken);
-            }
-            await copying;
-            return new ChildEnd(HasStarted: true, process.ExitCode, process.ExitCode switch
+            int exitCode = Os.IsLinux && terminal.IsConsole && NeedsBytes(terminal, command, variables)
+                ? await RunWithBytesAsync(terminal, command, variables, stopping, cancellationToken)
+                : await RunWithTextAsync(terminal, command, variables, stopping, cancellationToken);
+            return new ChildEnd(HasStarted: true, exitCode, exitCode switch
             {
                 0 => null,
                 // .NET reports death by a signal as 128 + its number.
-                > 128 and <= 128 + 31 => $"signal: {SignalName(process.ExitCode - 128)}",
-                _ => $"exit status {process.ExitCode}",
+                > 128 and <= 128 + 31 => $"signal: {SignalName(exitCode - 128)}",
+                _ => $"exit status {exitCode}",
             });
         }
         catch (Win32Exception problem)
@@ -52,14 +42,60 @@ internal static class ChildProcess
         }
     }
 
+    private static bool NeedsBytes(Terminal terminal, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables) =>
+        command.Concat(terminal.Environment.Keys).Concat(terminal.Environment.Values).Concat(variables.Values).Any(GoString.HasRawBytes)
+        || PathBytes.InWorkingDirectory() is not null;
+
+    private static async Task<int> RunWithTextAsync(
+        Terminal terminal, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables,
+        CancellationToken stopping, CancellationToken cancellationToken)
+    {
+        ProcessStartInfo start = Programs.Prepare(command[0], command.Skip(1));
+        start.RedirectStandardOutput = start.RedirectStandardError = !terminal.IsConsole;
+        foreach ((string name, string value) in variables)
+            start.Environment[name] = value;
+        using Process process = Process.Start(start)!;
+        Task copying = terminal.IsConsole ? Task.CompletedTask : Task.WhenAll(
+            CopyAsync(process.StandardOutput.BaseStream, terminal.Out), CopyAsync(process.StandardError.BaseStream, terminal.Error));
+        using (stopping.Register(() => Signals.AskToEnd(process)))
+        {
+            if (!await EndsBeforeAsync(process.WaitForExitAsync, stopping, cancellationToken))
+                process.Kill(entireProcessTree: true);
+            await process.WaitForExitAsync(cancellationToken);
+        }
+        await copying;
+        return process.ExitCode;
+    }
+
+    [SupportedOSPlatform("linux")]
+    private static async Task<int> RunWithBytesAsync(
+        Terminal terminal, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables,
+        CancellationToken stopping, CancellationToken cancellationToken)
+    {
+        // As in Programs, only the absolute folders of PATH count.
+        IEnumerable<string> paths = command[0].Contains('/') ? [command[0]]
+            : terminal.Environment.GetValueOrDefault("PATH", "").Split(':').Where(Path.IsPathRooted).Select(each => $"{each}/{command[0]}");
+        (int id, Task<int> exit) = RawChild.Start(
+            paths.Select(GoString.Encode), command.Select(GoString.Encode),
+            variables.UnionBy(terminal.Environment, static each => each.Key).Select(static each => GoString.Encode($"{each.Key}={each.Value}")));
+        using (stopping.Register(() => Signals.AskToEnd(id)))
+        {
+            if (await EndsBeforeAsync(exit.WaitAsync, stopping, cancellationToken))
+                return await exit;
+        }
+        RawChild.Kill(id);
+        return await exit.WaitAsync(cancellationToken);
+    }
+
     /// <returns>False: the command was asked to end and did not.</returns>
-    private static async Task<bool> EndsBeforeAsync(Process process, CancellationToken stopping, CancellationToken cancellationToken)
+    private static async Task<bool> EndsBeforeAsync(
+        Func<CancellationToken, Task> waitAsync, CancellationToken stopping, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         await using CancellationTokenRegistration counting = stopping.Register(() => limit.CancelAfter(s_timeToEnd));
         try
         {
-            await process.WaitForExitAsync(limit.Token);
+            await waitAsync(limit.Token);
             return true;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
@@ -82,9 +83,11 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
 
     private static PemFile Read(string flag, string file)
     {
+        if (!Path.IsPathRooted(file) && PathBytes.InWorkingDirectory() is { } notText)
+            throw Invocation.BadArguments($"{flag}={file}: {notText}");
         try
         {
-            return PemFile.OfClient(flag, file, TextFile.DecodePem(File.ReadAllBytes(file)));
+            return PemFile.OfClient(flag, file, TextFile.DecodePem(InputLimit.Pem.ReadKeepingPipes(file)));
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using Etcd.GoText;
 
 namespace Etcd.Cli.Text;
@@ -12,6 +13,8 @@ public static class GoString
 
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
+        if (Utf8.IsValid(bytes))
+            return Encoding.UTF8.GetString(bytes);
         var text = new StringBuilder(bytes.Length);
         while (!bytes.IsEmpty)
         {
@@ -28,6 +31,9 @@ public static class GoString
         }
         return text.ToString();
     }
+
+    /// <summary>Whether the text carries a byte that is not part of valid UTF-8.</summary>
+    public static bool HasRawBytes(string text) => text.AsSpan().ContainsAnyInRange('\udc80', '\udcff') && !Utf8.IsValid(Encode(text));
 
     public static byte[] Encode(string text)
     {

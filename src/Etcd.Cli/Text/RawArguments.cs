@@ -1,26 +1,51 @@
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
+
 namespace Etcd.Cli.Text;
 
-/// <summary>The command line as bytes: .NET has replaced what is not UTF-8, and keys need not be UTF-8.</summary>
+/// <summary>The command line and the environment as bytes, see <see cref="GoString"/>. .NET has replaced what is not UTF-8, but keys need
+/// not be UTF-8, and a changed path names another file.</summary>
 public static class RawArguments
 {
-    private const string CommandLineFile = "/proc/self/cmdline";
+    private const char Replaced = '\ufffd';
 
-    /// <summary>The same arguments with their original bytes, see <see cref="GoString"/>.</summary>
+    /// <summary>The same arguments with their original bytes.</summary>
     public static IReadOnlyList<string> Restore(string[] arguments)
     {
-        if (!Array.Exists(arguments, argument => argument.Contains('\ufffd')) || !File.Exists(CommandLineFile))
+        if (!Array.Exists(arguments, static argument => argument.Contains(Replaced)))
             return arguments;
-        byte[] raw = File.ReadAllBytes(CommandLineFile);
-        List<string> words = [];
-        int start = 0;
-        for (int i = 0; i < raw.Length; i++)
-        {
-            if (raw[i] != 0)
-                continue;
-            words.Add(GoString.Decode(raw.AsSpan(start, i - start)));
-            start = i + 1;
-        }
         // The program's own name, and perhaps its host's, come first.
-        return words.Count < arguments.Length ? arguments : words[^arguments.Length..];
+        return ReadWords("cmdline") is { } words && words.Count >= arguments.Length ? words[^arguments.Length..] : arguments;
+    }
+
+    /// <summary>The variables of this process with their original bytes.</summary>
+    public static Dictionary<string, string> ReadVariables()
+    {
+        Dictionary<string, string> variables = ProcessVariables.ReadAll();
+        string[] changed = [.. variables.Where(static each => each.Key.Contains(Replaced) || each.Value.Contains(Replaced))
+            .Select(static each => each.Key)];
+        if (changed.Length == 0 || ReadWords("environ") is not { } words)
+            return variables;
+        foreach (string name in changed)
+            variables.Remove(name);
+        foreach (string word in words)
+        {
+            if (word.Split('=', 2) is [var name, var value])
+                variables.TryAdd(name, value);
+        }
+        return variables;
+    }
+
+    /// <returns>Null where the system does not show the file.</returns>
+    private static List<string>? ReadWords(string name)
+    {
+        try
+        {
+            return [.. GoString.Decode(InputLimit.SystemFile.Read($"/proc/self/{name}")).Split('\0').SkipLast(1)];
+        }
+        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 }

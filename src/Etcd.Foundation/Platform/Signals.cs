@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Etcd.Foundation.Platform;
 
@@ -19,6 +20,10 @@ public static class Signals
         else
             child.Kill(entireProcessTree: true);
     }
+
+    /// <summary>Sends SIGTERM to a child that has not been waited for.</summary>
+    [SupportedOSPlatform("linux")]
+    public static void AskToEnd(int childId) => _ = Libc.kill(childId, Terminate);
 
     /// <summary>Makes the signals harmless that end a process by default and say nothing to this one: SIGUSR1 and its like.</summary>
     public static void IgnoreOthers()

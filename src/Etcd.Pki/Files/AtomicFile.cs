@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Errors;
 using static Etcd.Pki.Files.FileReplacement;
 
@@ -26,6 +27,8 @@ public static class AtomicFile
         try
         {
             string target = new FileInfo(path).LinkTarget is null ? path : File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName;
+            if (target != path && target.Contains('\ufffd') && FileStatus.IdentityOf(target) != FileStatus.IdentityOf(path))
+                throw new IOException("it is a link to a name that is not UTF-8");
             if (File.Exists(target) && TryWriteDevice(target, contents))
                 return;
             Replace(RealFileSystem.Instance, target, contents, mode, keepsRights: true);

@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Client.V2;
 using Etcd.Foundation;
+using Etcdctl.Cli;
 using Etcdctl.Commands;
 
 namespace Etcdctl.V2.Cli;
@@ -69,6 +70,8 @@ internal static class V2CommandLine
         Terminal terminal = run.Terminal;
         try
         {
+            if ((PathCheck.Find(run.Globals, terminal) ?? PathCheck.Find(run.Flags, terminal)) is { } notText)
+                throw V2Run.Refused(notText);
             using (run)
                 await run.Command.Run!(run);
             return V2ExitCode.Success;

@@ -44,6 +44,13 @@ internal static unsafe partial class LinuxLibc
     [LibraryImport("libc")]
     public static partial int closedir(nint folder);
 
+    [LibraryImport("libc")]
+    public static partial int posix_spawn(
+        out int process, ReadOnlySpan<byte> path, nint fileActions, nint attributes, ReadOnlySpan<nint> words, ReadOnlySpan<nint> variables);
+
+    [LibraryImport("libc", SetLastError = true)]
+    public static partial int waitpid(int process, out int status, int options);
+
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint fgetxattr(SafeFileHandle file, string name, byte* value, nuint size);
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using System.Text.Unicode;
 using Etcd.Foundation.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -74,7 +75,10 @@ internal unsafe class UnixFiles : OsFiles
     public override string? RealPath(string path)
     {
         byte* resolved = Libc.realpath(path, null);
-        string? text = Marshal.PtrToStringUTF8((nint)resolved);
+        // A link may lead to a name that is not UTF-8. A string cannot hold that, so the path through the link stays in use.
+        string? text = Utf8.IsValid(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(resolved))
+            ? Marshal.PtrToStringUTF8((nint)resolved)
+            : null;
         NativeMemory.Free(resolved);
         return text;
     }

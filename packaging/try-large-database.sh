@@ -178,7 +178,7 @@ verify() {
     bytes=$(metric "$name" etcd_mvcc_db_total_size_in_bytes)
     echo "$name has a database of $((bytes >> 20)) MB, and $((memory >> 20)) MB of memory"
     [ "$bytes" -gt $memory ] || fail "the database of $name fits its memory"
-    on "$name" sh -c 'etcd check && etcdutl audit verify /var/log/etcd/*' >&2
+    on "$name" sh -c 'etcd check && { etcdutl audit verify /var/log/etcd/* || [ $? = 3 ]; }' >&2
   done
   await as_root a archive status
   await archive_replays_to "$(metric a etcd_debugging_mvcc_current_revision)"

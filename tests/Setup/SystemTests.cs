@@ -111,7 +111,7 @@ public sealed class SystemTests
         await site.RestartAsync("a");
         await site.UntilAsync(As("a", "get greeting"), "hello");
         await site.StopAsync("a");
-        await site.RunAsync("etcdutl audit verify a/log/audit.log");
+        await site.RunAsync("etcdutl audit verify a/log/audit.log --checkpoint a/data/audit/checkpoint");
     }
 
     /// <summary>Empty files in the search path keep OpenSSL 3 from being loaded.</summary>

@@ -6,12 +6,14 @@ using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli;
 using Etcd.Cryptography;
+using Etcd.Foundation.Files;
 using Etcd.Restoring;
+using Etcd.Settings;
 
 namespace Etcdutl.Audit;
 
 /// <summary>The keys and checkpoints from elsewhere with which an audit log is compared.</summary>
-internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? archive) : IDisposable
+internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? archive, AuditLine? local) : IDisposable
 {
     public const string FlagNames = "--archive-url, --checkpoint or --public-key";
 
@@ -54,7 +56,7 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
         }
         string url = hasArchive ? invocation.Flags.Text("archive-url") : "";
         LocalMember.UseVariables(hasArchive ? LocalMember.FindWriterOf(url, invocation.Terminal)?.Variables : null, invocation.Terminal);
-        var evidence = new Evidence(keys, hasArchive ? CommandStores.Open(url, invocation.Terminal) : null);
+        var evidence = new Evidence(keys, hasArchive ? CommandStores.Open(url, invocation.Terminal) : null, ReadLocal(invocation.Terminal));
         try
         {
             foreach (string path in files)
@@ -78,10 +80,26 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
                 && long.TryParse(each.Name, CultureInfo.InvariantCulture, out long sequence) && sequence >= first - 1),
             new ParallelOptions { MaxDegreeOfParallelism = ParallelReads, CancellationToken = cancellationToken },
             async (each, token) => await TryReadAsync(each.Chain, each.Name, token));
-        return verifier.Conclude(publicKeys, [.. _kept]);
+        return verifier.Conclude(publicKeys, [.. _kept], local);
     }
 
     public void Dispose() => archive?.Dispose();
+
+    /// <returns>The last checkpoint of the member on this machine; null if there is none that this user can read.</returns>
+    private static AuditLine? ReadLocal(Terminal terminal)
+    {
+        if (!Ed25519Key.IsSupported || LocalMember.Find(terminal)?[MemberSettings.DataDirectory] is not { } data)
+            return null;
+        try
+        {
+            ReadOnlySpan<byte> content = SmallFile.Read(Path.Combine(data, "audit", "checkpoint"), ArchivedCheckpoints.MaxBytes, out _);
+            return AuditLine.Parse(content.TrimEnd((byte)'\n')) is { IsCheckpoint: true } line && line.HasValidSignature() ? line : null;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     private async Task ReadNewestAsync(CancellationToken cancellationToken)
     {

@@ -54,46 +54,23 @@ internal static class SearchCommand
             output.Write(TextTable.Render(header, [.. found.Matches.Select(RowOf)]));
         }
         output.Flush();
-        foreach (string remark in RemarksOn(found).Concat(DoubtsAbout(found, search.Since, evidence)))
+        foreach (string remark in RemarksOn(found, evidence))
             invocation.Terminal.Error.WriteLine(AuditCommands.Printable(remark));
+        string leftOut = $"left out {Plural.Of(found.Older, "older line")}; --limit 0 shows all";
+        if (found.Older > 0 && invocation.Flags.IsChanged("limit"))
+            invocation.Terminal.Error.WriteLine(leftOut);
+        else if (found.Older > 0)
+            invocation.End(CommandOutcome.Incomplete(leftOut));
+        foreach (string gap in GapsIn(found, search.Since))
+            invocation.End(CommandOutcome.Incomplete(AuditCommands.Printable(gap)));
     }
 
-    private static IEnumerable<string> RemarksOn(SearchResult found)
+    private static IEnumerable<string> RemarksOn(SearchResult found, Evidence evidence)
     {
         if (found.Matches.Count == 0)
             yield return "no line matches";
-        if (found.Older > 0)
-            yield return $"left out {Plural.Of(found.Older, "older line")}; --limit 0 shows all";
-        if (found.Lost > 0)
-            yield return $"warning: the members lost up to {Plural.Of(found.Lost, "line")} in this time";
-        if (found.Unreadable > 0)
-            yield return $"warning: skipped {Plural.Of(found.Unreadable, "unreadable line")}; `etcdutl audit verify` shows where";
-    }
-
-    private static IEnumerable<string> DoubtsAbout(SearchResult found, DateTimeOffset? since, Evidence evidence)
-    {
-        Verification verified = found.Verification;
-        if (verified.Chains.Count == 0)
-            yield return "warning: the files have no line of an audit log";
-        foreach (string file in verified.Chains.Count > 0 ? verified.EmptyFiles : [])
-            yield return $"warning: {file} has no line";
-        foreach (AuditLine kept in verified.Absent.Where(kept => !(kept.Time < since)))
-            yield return $"warning: chain {kept.Chain} of {kept.Text("member")} is in none of the files, and was not searched";
-        foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
-            yield return $"warning: {AuditCommands.DescribeGap(gap)}";
-        foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))
-            yield return $"note: the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
         if (!Ed25519Key.IsSupported)
-        {
-            yield return $"warning: no line is verified: {Ed25519Key.Unsupported}"
-                + (OpenSslLibrary.IsPresent ? "" : $"; {OpenSslLibrary.Fix}");
             yield break;
-        }
-        if (verified.Problems.Count > 0)
-        {
-            yield return "warning: the audit log is not intact, so lines may be missing or false; "
-                + $"`etcdutl audit verify` shows {Plural.Of(verified.Problems.Count, "problem")}";
-        }
         Place[] places = [.. found.Matches.Where(static match => !match.IsVerified).Select(static match => match.Place)];
         if (places.Length > 0)
         {
@@ -102,6 +79,42 @@ internal static class SearchCommand
         }
         if (evidence.IsEmpty && found.Matches.Count > places.Length)
             yield return $"note: to check that the signatures are those of your members, give {Evidence.FlagNames}";
+    }
+
+    /// <summary>The reasons why a call that matches may be missing from the result.</summary>
+    private static IEnumerable<string> GapsIn(SearchResult found, DateTimeOffset? since)
+    {
+        Verification verified = found.Verification;
+        if (found.Lost > 0)
+            yield return $"the members lost up to {Plural.Of(found.Lost, "line")} in this time";
+        if (found.Unreadable > 0)
+            yield return $"skipped {Plural.Of(found.Unreadable, "unreadable line")}; `etcdutl audit verify` shows where";
+        if (verified.Chains.Count == 0)
+            yield return "the files have no line of an audit log";
+        if (!Ed25519Key.IsSupported)
+            yield return $"no line is verified: {Ed25519Key.Unsupported}" + (OpenSslLibrary.IsPresent ? "" : $"; {OpenSslLibrary.Fix}");
+        if (verified.Chains.Count == 0)
+            yield break;
+        if (found.UnsearchedMembers is not [])
+        {
+            yield return (found.UnsearchedMembers is { } ids
+                ? $"the logs of other members were not given: {string.Join(", ", ids)}"
+                : "these logs do not say whether the cluster has other members")
+                + ". A call through another member may be only in that member's log";
+        }
+        foreach (string file in verified.EmptyFiles)
+            yield return $"{file} has no line";
+        foreach (AuditLine kept in verified.Absent.Where(kept => !(kept.Time < since)))
+            yield return $"chain {kept.Chain} of {kept.Text("member")} is in none of the files, and was not searched";
+        foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
+            yield return AuditCommands.DescribeGap(gap);
+        foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))
+            yield return $"the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
+        if (verified.Problems.Count > 0)
+        {
+            yield return "the audit log is not intact, so lines may be missing or false; "
+                + $"`etcdutl audit verify` shows {Plural.Of(verified.Problems.Count, "problem")}";
+        }
     }
 
     private static byte[]? BytesOf(Invocation invocation, string flag) => !invocation.Flags.IsChanged(flag) ? null

@@ -11,10 +11,19 @@ internal static class VerifyCommand
 {
     private const int Shown = 20;
 
+    /// <summary>A running member signs at least every minute.</summary>
+    private static readonly TimeSpan s_signingDelay = TimeSpan.FromMinutes(2);
+
     public static Command Create() => new Command
     {
         Use = "verify <file>...",
         Short = "Finds edited, removed and reordered lines in the audit logs of any members",
+        Long = """
+            Finds edited, removed and reordered lines in the audit logs of any members. A log that was cut off shows only beside a later
+            checkpoint: that of the member on this machine, or those of --archive-url or --checkpoint.
+
+            Exit code 0: all is verified; 1: the log is not intact; 3: no problem was found, but lines are missing or not verified.
+            """,
         Run = RunAsync,
     }.With(Evidence.Flags());
 
@@ -41,7 +50,8 @@ internal static class VerifyCommand
         ];
         foreach (string line in lines)
             invocation.Terminal.Out.WriteLine(AuditCommands.Printable(line));
-        invocation.Report(json => Write(json, found));
+        bool isComplete = IsComplete(found);
+        invocation.Report(json => Write(json, found, isComplete));
         if (found.Problems.Count > 0)
         {
             throw new AuditException(
@@ -53,13 +63,26 @@ internal static class VerifyCommand
         string[] unseen = [.. MembersOf(found.Absent).Except(MembersOf(found.Chains.Select(static chain => chain.First)))];
         invocation.Terminal.Out.WriteLine(AuditCommands.Printable(
             (unseen.Length > 0 ? $"the logs of {string.Join(", ", unseen)} were not checked; " : "")
-            + (found.IsComplete ? "no problem found" : "no problem found in the lines that could be verified")));
+            + (isComplete ? "no problem found" : "no problem found in the lines that could be verified")));
+        if (!isComplete)
+            invocation.End(CommandOutcome.Incomplete());
 
         static IEnumerable<string> MembersOf(IEnumerable<AuditLine> signed) => signed.Select(static line => line.Text("member"));
     }
 
-    private static void Write(JsonResult json, Verification found) => json
-        .Member("ok", found.Problems.Count == 0 && found.Chains.Count > 0).Member("complete", found.IsComplete)
+    /// <summary>Lines that a running member is about to sign do not count, or the check of a busy one could never be done.</summary>
+    private static bool IsComplete(Verification found)
+    {
+        DateTimeOffset recent = TimeProvider.System.GetUtcNow() - s_signingDelay;
+        ChainReport[] open = [.. found.Chains.Where(static chain => chain.LastSequence > chain.LastSigned.Sequence)];
+        bool awaitsSignatures = found.Unverified.Count <= open.Length && found.Unverified.All(static each => each.Why == Doubt.Unsigned)
+            && open.All(chain => chain.LastSigned.Time > recent);
+        return (awaitsSignatures ? found with { Unverified = [] } : found).IsComplete
+            && found.Chains.All(static chain => chain.Kept?.Sequence >= chain.FirstSequence);
+    }
+
+    private static void Write(JsonResult json, Verification found, bool isComplete) => json
+        .Member("ok", isComplete && found.Problems.Count == 0 && found.Chains.Count > 0).Member("complete", isComplete)
         .Member("problems", found.Problems.Select(static problem => $"{problem}"))
         .Objects("chains", found.Chains, chain => json.Member("member", chain.First.Text("member")).Member("chain", chain.First.Chain)
             .Member("firstSeq", chain.FirstSequence).Member("lastSeq", chain.LastSequence).Member("signedSeq", chain.LastSigned.Sequence)

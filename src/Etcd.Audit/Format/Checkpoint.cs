@@ -20,6 +20,9 @@ internal sealed record Checkpoint(string Verb)
     /// <summary>Its file had lines before it, so a copy that begins with it was cut.</summary>
     public bool IsAppended { get; init; }
 
+    /// <summary>The IDs of the cluster's members. Each records its own clients' calls, so a search needs the logs of all.</summary>
+    public IReadOnlyList<ulong> Members { get; init; } = [];
+
     public Loss Loss { get; init; }
 
     public Gap? Skipped { get; init; }

@@ -57,6 +57,8 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         _json.Text(",\"chain\":"u8, owner.Chain);
         _json.Text(",\"clusterId\":"u8, owner.ClusterId.ToString("x", CultureInfo.InvariantCulture));
         _json.Text(",\"memberId\":"u8, owner.MemberId.ToString("x", CultureInfo.InvariantCulture));
+        if (checkpoint.Members.Count > 0)
+            _json.Text(",\"members\":"u8, string.Join(',', checkpoint.Members.Select(static id => $"{id:x}")));
         _json.Raw(checkpoint.IsUnclean ? ",\"unclean\":true"u8 : default);
         _json.Raw(checkpoint.IsStopping ? ",\"stopping\":true"u8 : default);
         _json.Raw(checkpoint.IsTorn ? ",\"torn\":true"u8 : default);

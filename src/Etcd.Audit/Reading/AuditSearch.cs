@@ -15,7 +15,11 @@ public sealed record SearchMatch(AuditLine Line, Place Place, IReadOnlyList<Line
 /// <param name="Unreadable">Lines that are not of an audit log.</param>
 /// <param name="Lost">Lines that the members counted as lost in that time, with the upper bounds.</param>
 /// <param name="Verification">Of all lines, whatever their time.</param>
-public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older, long Unreadable, long Lost, Verification Verification);
+public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older, long Unreadable, long Lost, Verification Verification)
+{
+    /// <summary>The IDs of the members of that time whose logs are not among the files. Null if no checkpoint lists the members.</summary>
+    public IReadOnlyList<string>? UnsearchedMembers { get; init; }
+}
 
 /// <summary>Finds the lines that meet all conditions; a null one is always met.</summary>
 public sealed record AuditSearch
@@ -44,18 +48,34 @@ public sealed record AuditSearch
     {
         var newest = new PriorityQueue<SearchMatch, (DateTimeOffset Time, long Sequence)>();
         long older = 0, unreadable = 0, lost = 0;
+        HashSet<string> members = [];
+        Dictionary<string, string[]> lastMembers = [];
         finish = verification => new SearchResult(
             WithoutCopies(
             [
                 .. newest.UnorderedItems.OrderBy(static item => item.Priority)
                     .Select(item => item.Element with { IsVerified = verification.IsVerified(item.Element.Place) }),
             ]),
-            older, unreadable, lost, verification);
+            older, unreadable, lost, verification)
+        {
+            UnsearchedMembers = lastMembers.Count == 0 ? null :
+            [
+                .. members.Union(members.Count > 0 ? [] : lastMembers.Values.SelectMany(static ids => ids))
+                    .Except(verification.Chains.Select(static chain => chain.First.Text("memberId"))).Order(StringComparer.Ordinal),
+            ],
+        };
         return ChainVerifier.Read(files, (line, place) =>
         {
             unreadable += line is null ? 1 : 0;
+            string[] listed = line is { IsCheckpoint: true } ? line.Text("members").Split(',', StringSplitOptions.RemoveEmptyEntries) : [];
+            if (listed.Length > 0)
+                lastMembers[line!.Chain] = listed;
             if (line is null || line.Time < Since)
                 return;
+            members.UnionWith(listed);
+            // A member that was added a moment ago is in no checkpoint yet.
+            if (line.Verb == Verbs.MemberAdd.Name && line.Index != 0)
+                members.UnionWith(line.Details.Where(static each => each.Name == "member").Select(static each => each.Value));
             if (line.IsCheckpoint)
                 lost += CountOf(line, "lost") + CountOf(line, "lostAtMost");
             else if (Match(line, place) is { } match)

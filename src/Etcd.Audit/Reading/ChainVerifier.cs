@@ -47,9 +47,13 @@ public sealed class ChainVerifier
     /// <summary>Compares what was read with the evidence. Call it once.</summary>
     /// <param name="publicKeys">In hex. With these or with <paramref name="kept"/>, a chain with another key is a problem.</param>
     /// <param name="kept">Checkpoints with valid signatures, from a place that is trusted.</param>
-    public Verification Conclude(IReadOnlyCollection<string> publicKeys, IReadOnlyList<AuditLine> kept)
+    /// <param name="local">The last checkpoint of the member on this machine. It counts only if the files have that member's lines, and
+    /// says nothing about the keys of other members.</param>
+    public Verification Conclude(IReadOnlyCollection<string> publicKeys, IReadOnlyList<AuditLine> kept, AuditLine? local = null)
     {
         HashSet<string> trusted = new([.. publicKeys, .. kept.Select(static line => line.PublicKey)], StringComparer.OrdinalIgnoreCase);
+        if (local is not null && Chains.Any(chain => IsOfSameMember(chain.First, local)))
+            kept = [.. kept, local];
         ILookup<string, AuditLine> keptOf = kept.OrderBy(static line => line.Sequence).ToLookup(static line => line.Chain);
         foreach (ChainCheck check in Checks)
         {
@@ -92,6 +96,9 @@ public sealed class ChainVerifier
             Verified = [.. Checks.SelectMany(static check => check.Covered).OrderBy(static lines => lines.First.Ordinal)],
         };
     }
+
+    private static bool IsOfSameMember(AuditLine one, AuditLine other) =>
+        one.Text("memberId") == other.Text("memberId") && one.Text("clusterId") == other.Text("clusterId");
 
     private static bool IsSigned(AuditLine? line) => line is { IsCheckpoint: true } && Ed25519Key.IsSupported && line.HasValidSignature();
 

@@ -47,7 +47,10 @@ public sealed class AuditLog : IDisposable
         _queue = new EventQueue(member.QueueBytes, StartIndex);
         if (member.IsRestored)
             _queue.Skip(new Gap(GapCause.Restore));
-        _writer = new ChainWriter(_queue, start.Lines, target, new CheckpointSaver(state, executor, log), start.First, clock);
+        _writer = new ChainWriter(_queue, start.Lines, target, new CheckpointSaver(state, executor, log), start.First, clock)
+        {
+            ListMembers = member.ListMembers,
+        };
         _owned = [target, key];
         _thread = executor.NewLoop("etcd-audit", Fail);
         _batchTimer = clock.CreateTimer(_ => _thread.Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -56,6 +56,9 @@ public sealed record AuditedMember(string Name, ulong MemberId, ulong ClusterId,
 {
     /// <summary>This is its first start on data from a backup.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>Returns the IDs of the cluster's present members. The log's thread calls it.</summary>
+    public Func<IReadOnlyList<ulong>> ListMembers { get; init; } = static () => [];
 }
 
 /// <summary>How an audit log is set up, and how it is doing.</summary>

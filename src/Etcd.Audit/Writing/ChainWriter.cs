@@ -22,6 +22,9 @@ internal sealed class ChainWriter(
     private bool _fileHasSyncedLines = first.IsAppended;
     private volatile AuditLine? _saved;
 
+    /// <inheritdoc cref="AuditedMember.ListMembers"/>
+    public Func<IReadOnlyList<ulong>> ListMembers { get; init; } = static () => [];
+
     /// <summary>The last checkpoint that is on the disk. Any thread.</summary>
     public AuditLine? Saved => _saved;
 
@@ -130,7 +133,7 @@ internal sealed class ChainWriter(
     /// <summary>Writes a checkpoint and syncs the log.</summary>
     private byte[] Sign(Checkpoint checkpoint)
     {
-        Append(checkpoint);
+        Append(checkpoint with { Members = ListMembers() });
         byte[] line = lines.Written.TrimStart((byte)'\n').ToArray();
         Sync();
         _unsignedBytes = 0;

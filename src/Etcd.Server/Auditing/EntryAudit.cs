@@ -70,6 +70,7 @@ internal sealed class EntryAudit : IDeletionListener
             // As a restore leaves the log: a snapshot in term 1, and nothing after it.
             IsRestored = booted.Start is { Term: 1, Index: > 0 } && booted.Storage.LastIndex == booted.Start.Index
                 && booted.Storage.InitialState().HardState.Term == 1,
+            ListMembers = () => [.. booted.Rooms.Cluster.Current.Members.Select(static one => one.Id)],
         };
         try
         {

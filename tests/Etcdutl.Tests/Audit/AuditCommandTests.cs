@@ -27,6 +27,7 @@ public sealed class AuditCommandTests
         await Wait.ForAsync(() => Tool.RunAsync(verify), static result => result.ExitCode == 0);
         member.Server.Stop();
 
+        Assert.Contains("end      not checked", (await IncompleteAsync(verify[..3])).Output, StringComparison.Ordinal);
         Assert.EndsWith("no problem found\n", (await Tool.RunAsync(verify)).Succeeded().Output, StringComparison.Ordinal);
         (await Tool.RunAsync("archive", "verify", member.Url, "--skip-replay")).Succeeded();
         string[] lines = await File.ReadAllLinesAsync(path);
@@ -34,7 +35,7 @@ public sealed class AuditCommandTests
         Assert.Contains("was edited", (await Tool.RunAsync(verify)).Output, StringComparison.Ordinal);
         ToolResult edited = await Tool.RunAsync("audit", "search", path, "--key", "app/config");
         Assert.Contains("(not verified) put app/config", edited.Output, StringComparison.Ordinal);
-        Assert.Contains("warning: the audit log is not intact", edited.Error, StringComparison.Ordinal);
+        Assert.Contains("Incomplete: the audit log is not intact", edited.Error, StringComparison.Ordinal);
         await File.WriteAllLinesAsync(path, lines[..1]);
         ToolResult cut = await Tool.RunAsync([.. verify[..3], "--checkpoint", member.Folder.Combine("data/audit/checkpoint")]);
         Assert.Equal((1, true), (cut.ExitCode, cut.Output.Contains("its end was cut off", StringComparison.Ordinal)));
@@ -48,7 +49,7 @@ public sealed class AuditCommandTests
         string[] lines = await File.ReadAllLinesAsync(GoldenLog("gaps.log"));
         string[] verify = ["audit", "verify", GoldenLog("gaps.log"), "--archive-url", "file://" + archive.Path];
         Keep(lines[^1]);
-        Assert.Matches(@"not verified: \S+gaps.log:\d+: left out", (await Tool.RunAsync(verify)).Succeeded().Output);
+        Assert.Matches(@"not verified: \S+gaps.log:\d+: left out", (await IncompleteAsync(verify)).Output);
         Keep((await File.ReadAllLinesAsync(GoldenLog("set-back.checkpoint")))[0]);
         ToolResult found = await Tool.RunAsync(verify);
         Assert.Equal((1, true), (found.ExitCode, found.Output.Contains("the log was set back or rewritten", StringComparison.Ordinal)));
@@ -110,10 +111,10 @@ public sealed class AuditCommandTests
     public async Task Search_WarnsOfGapsInItsTime()
     {
         string[] search = ["audit", "search", GoldenLog("gaps.log"), "--key", "k"];
-        string warnings = (await Tool.RunAsync(search)).Succeeded().Error;
-        Assert.Matches("warning: c has no lines for raft entries .* which a snapshot replaced", warnings);
-        Assert.Contains("warning: c started from a backup", warnings, StringComparison.Ordinal);
-        Assert.DoesNotContain("warning: c", (await Tool.RunAsync([.. search, "--since", "2030-01-01"])).Error, StringComparison.Ordinal);
+        string warnings = (await IncompleteAsync(search)).Error;
+        Assert.Matches("Incomplete: c has no lines for raft entries .* which a snapshot replaced", warnings);
+        Assert.Contains("Incomplete: c started from a backup", warnings, StringComparison.Ordinal);
+        Assert.DoesNotMatch("Incomplete: c ", (await Tool.RunAsync([.. search, "--since", "2030-01-01"])).Error);
     }
 
     [Fact]
@@ -136,7 +137,7 @@ public sealed class AuditCommandTests
         File.WriteAllText(emptied, "");
         string[] given = ["--checkpoint", kept, GoldenLog("audit.log")];
 
-        Assert.Matches("the logs of c were not checked", (await Tool.RunAsync(["audit", "verify", .. given])).Succeeded().Output);
+        Assert.Matches("the logs of c were not checked", (await IncompleteAsync(["audit", "verify", .. given])).Output);
         Assert.Matches("of c is in none of the files", (await Tool.RunAsync(["audit", "search", .. given])).Error);
         ToolResult found = await Tool.RunAsync(["audit", "verify", .. given, emptied]);
         Assert.Equal(1, found.ExitCode);
@@ -149,7 +150,7 @@ public sealed class AuditCommandTests
         using var folder = new TempDirectory();
         File.WriteAllText(folder.Combine("audit.log"), "");
         ToolResult found = await Tool.RunAsync("audit", "search", folder.Combine("audit.log"), "--key", "k");
-        Assert.Contains("warning: the files have no line", found.Error, StringComparison.Ordinal);
+        Assert.Contains("Incomplete: the files have no line", found.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -157,6 +158,13 @@ public sealed class AuditCommandTests
     [InlineData("use: etcdutl audit search FILE", "search", "--key", "k")]
     public async Task BadArguments_AreExplained(string message, params string[] arguments) =>
         Assert.Contains(message, (await Tool.RunAsync(["audit", .. arguments])).Error, StringComparison.Ordinal);
+
+    private static async Task<ToolResult> IncompleteAsync(string[] arguments)
+    {
+        ToolResult result = await Tool.RunAsync(arguments);
+        Assert.True(result.ExitCode == 3, $"exit code {result.ExitCode}\n{result.Output}{result.Error}");
+        return result;
+    }
 
     private static string GoldenLog(string name) => Path.Combine(Golden.Root, "../Etcd.Audit.Tests/Golden/v1", name);
 }

@@ -47,7 +47,7 @@ public sealed class EncryptedKeyTests : IDisposable
 
         Assert.Equal("OK\n", GoCtl(member.Endpoint, "--user=root:pw put k v"));
         member.Stop();
-        Run(OurProgram.Native("etcdutl"), "audit", "verify", audit);
+        Run(OurProgram.Native("etcdutl"), "audit", "verify", audit, "--checkpoint", _folder.Combine("data/audit/checkpoint"));
     }
 
     [Fact]

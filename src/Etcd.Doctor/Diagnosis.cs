@@ -20,12 +20,15 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     /// <summary>What doctor cannot see in this cluster, so that "healthy" does not claim it.</summary>
     public IReadOnlyList<string> NotChecked { get; init; } = [];
 
-    public bool IsHealthy => Findings.Count == 0;
+    /// <summary>A part of <see cref="NotChecked"/> is the members' data, so they may differ although there is no finding.</summary>
+    public bool LacksComparison { get; init; }
+
+    public bool IsHealthy => Findings.Count == 0 && !LacksComparison;
 
     /// <summary>One sentence about all of it.</summary>
     public string Headline => Findings.Count switch
     {
-        0 => Praise,
+        0 => LacksComparison ? "incomplete: no problem was found, but the members' data could not be compared" : Praise,
         1 => Findings[0].What,
         _ => $"{Findings[0].What} (and {Findings.Count - 1} more)",
     };
@@ -44,14 +47,12 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             [.. s_checks.SelectMany(check => check(facts, commands)).OrderByDescending(static finding => finding.Severity)];
         if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
+        string[] uncompared = [.. DataCheck.NotChecked(facts), .. V2Check.NotChecked(facts)];
         return new Diagnosis(Healthy(facts), [.. findings.Select(finding => Render(finding, facts, mayLackService))])
         {
+            LacksComparison = uncompared.Length > 0,
             NotChecked =
-            [
-                .. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts), .. V2Check.NotChecked(facts),
-                .. SettingsCheck.NotChecked(facts),
-                .. DiskCheck.NotChecked(facts),
-            ],
+                [.. ReportedCheck.NotChecked(facts), .. uncompared, .. SettingsCheck.NotChecked(facts), .. DiskCheck.NotChecked(facts)],
         };
     }
 

@@ -76,6 +76,17 @@ public sealed class AdviceTests
     }
 
     [Fact]
+    public void Data_ThatWasNotCompared_IsNotCalledHealthy()
+    {
+        ClusterFacts all = Clusters.Healthy;
+        ClusterFacts[] uncompared = [all with { LacksComparableHashes = true }, all with { LacksLeaseLists = true }];
+
+        Assert.True(Diagnosis.Of(all, []).IsHealthy);
+        Assert.All(uncompared.Select(static facts => Diagnosis.Of(facts, [])), static diagnosis =>
+            Assert.Equal((false, 0, "incomplete"), (diagnosis.IsHealthy, diagnosis.Findings.Count, diagnosis.Headline.Split(':')[0])));
+    }
+
+    [Fact]
     public void Data_WithoutComparableHashes_IsNotChecked() => Assert.Contains(
         Diagnosis.Of(Clusters.Healthy with { LacksComparableHashes = true }, []).NotChecked,
         static gap => gap.StartsWith("whether all members have the same data", StringComparison.Ordinal));

@@ -19,7 +19,7 @@ internal static class DataCheck
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
         ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"
-            + "; after a compaction, try again after the next write"]
+            + "; call doctor as root, and after a compaction, try again after the next write"]
         : facts.LacksLeaseLists ? ["whether all members have the same leases: a list was rejected or took longer than --command-timeout"]
         : [];
 

@@ -13,7 +13,7 @@ namespace Etcdctl.Commands.Doctor;
 /// <summary><c>doctor</c>: what is wrong with the cluster, and the command that fixes it.</summary>
 internal static class DoctorCommand
 {
-    private const int WarningCode = 1, ErrorCode = 2, FailedCode = 1, IncompleteCode = 2;
+    private const int ErrorCode = 2, IncompleteCode = 2;
 
     public static Command Create() => new Command
     {
@@ -26,7 +26,8 @@ internal static class DoctorCommand
             log, and whether each member could start again. Each finding comes with a command that can be pasted into
             a shell. What it could not check goes to standard error. It changes nothing.
 
-            Exit code 0: healthy; 1: warnings; 2: something does not work. --write-out=json is for programs.
+            Exit code 0: healthy; 1: warnings; 2: something does not work; 3: it found nothing, but could not compare
+            the members' data, which takes the role root. --write-out=json is for programs.
 
             With --security it checks the set-up instead: the etcd items of the CIS Kubernetes Benchmark and the
             Kubernetes STIG, the findings of Trail of Bits' audit, authentication, audit log, encryption and backup.
@@ -70,11 +71,8 @@ internal static class DoctorCommand
     {
         var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false, invocation.Globals.List("http-endpoints")));
         report = await report.WithAlarmsAsync(cluster.Client, invocation.Interrupted);
-        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
-        if (report.ActionCount > 0)
-            invocation.ExitCode = FailedCode;
-        else if (report.Gaps.Count > 0)
-            invocation.ExitCode = IncompleteCode;
+        invocation.Report(() => MoveText.Of(report), () => ToJson(report.WriteTo));
+        invocation.End(OutcomeOf(report.ActionCount, report.Gaps.Count));
     }
 
     private static async Task CheckHealthAsync(Invocation invocation, ClusterView cluster)
@@ -83,7 +81,7 @@ internal static class DoctorCommand
         var diagnosis = Diagnosis.Of(facts, OwnWords(invocation), SetupFolder.Holds(invocation.Globals.Text("cert")));
         string? open =
             await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
-        invocation.ResultOutput().Write(!invocation.WritesJson ? ToText(diagnosis) : ToJson(json =>
+        invocation.Report(() => ToText(diagnosis), () => ToJson(json =>
         {
             diagnosis.WritePropertiesTo(json);
             if (open is not null)
@@ -94,20 +92,24 @@ internal static class DoctorCommand
             invocation.Terminal.Error.WriteLine(Printable($"open to all: {open}; see etcdctl doctor --security"));
         foreach (string gap in invocation.WritesJson ? [] : diagnosis.NotChecked)
             invocation.Terminal.Error.WriteLine(Printable($"not checked: {gap}"));
-        if (!diagnosis.IsHealthy)
-            invocation.ExitCode = diagnosis.Findings[0].Severity == Severity.Error ? ErrorCode : WarningCode;
+        invocation.End(diagnosis switch
+        {
+            { IsHealthy: true } => CommandOutcome.Done,
+            { Findings: [var worst, ..] } => CommandOutcome.Failed(code: worst.Severity == Severity.Error ? ErrorCode : ExitCode.Error),
+            _ => CommandOutcome.Incomplete(),
+        });
     }
 
     private static async Task CheckSecurityAsync(Invocation invocation, ClusterView cluster, IReadOnlyList<string> skipped)
     {
         SecurityFacts facts = await cluster.AskSecurityAsync();
         var report = SecurityReport.Of(facts, OwnWords(invocation), skipped);
-        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(report.WriteTo) : SecurityText.Of(report));
-        if (report.Count(Outcome.Failed) > 0)
-            invocation.ExitCode = FailedCode;
-        else if (report.Gaps.Count > 0)
-            invocation.ExitCode = IncompleteCode;
+        invocation.Report(() => SecurityText.Of(report), () => ToJson(report.WriteTo));
+        invocation.End(OutcomeOf(report.Count(Outcome.Failed), report.Gaps.Count));
     }
+
+    private static CommandOutcome OutcomeOf(int failures, int gaps) =>
+        failures > 0 ? CommandOutcome.Failed() : gaps > 0 ? CommandOutcome.Incomplete(code: IncompleteCode) : CommandOutcome.Done;
 
     /// <summary>How this user calls the program, so that advised commands reach the same cluster. Variables stay set, and passwords are not repeated.</summary>
     private static string[] OwnWords(Invocation invocation)
@@ -128,7 +130,7 @@ internal static class DoctorCommand
 
     private static string ToText(Diagnosis diagnosis)
     {
-        if (diagnosis.IsHealthy)
+        if (diagnosis.Findings.Count == 0)
             return Printable(diagnosis.Headline) + "\n";
         var text = new StringBuilder();
         foreach (Finding finding in diagnosis.Findings)

@@ -58,7 +58,7 @@ internal static class TopCommand
             foreach (string reason in Reasons(report))
                 invocation.Terminal.Error.WriteLine($"Warning: not counted: {reason}");
             if (report.Missing.Any())
-                invocation.ExitCode = ExitCode.Error;
+                invocation.End(CommandOutcome.Incomplete(code: ExitCode.Error));
         }
     }
 

@@ -51,8 +51,8 @@ internal static class EncryptionCommands
                 members[i] = await cluster.WaitAsync(members[i]);
         }
         var report = new EncryptionReport(members);
-        invocation.ResultOutput().Write(invocation.WritesJson ? report.ToJson() : report.ToText(TimeProvider.System.GetUtcNow()));
-        invocation.ExitCode = report.IsDone ? ExitCode.Success : ExitCode.Error;
+        invocation.Report(() => report.ToText(TimeProvider.System.GetUtcNow()), report.ToJson);
+        invocation.End(report.IsDone ? CommandOutcome.Done : CommandOutcome.Failed());
     }
 
     private static async Task RotateAsync(Invocation invocation)
@@ -89,9 +89,8 @@ internal static class EncryptionCommands
         if (waits)
             await new ArchiveWait(invocation, client).RunAsync("would use only what was written with the earlier keys");
         var report = new EncryptionReport(members);
-        if (invocation.WritesJson)
-            invocation.ResultOutput().Write(report.ToJson());
-        else
+        invocation.Report(static () => "", report.ToJson);
+        if (!invocation.WritesJson)
             invocation.Terminal.Error.Write(report.WarningLines);
     }
 

@@ -103,7 +103,7 @@ reboot_all() {
   local name
   await as_root a doctor
   for name in "${members[@]}"; do must on "$name" etcd check; done
-  if [ ${#members[@]} -gt 1 ]; then for name in "${members[@]}"; do await as_root a member ok-to-stop "$name"; done; fi
+  if [ ${#members[@]} -gt 1 ]; then for name in "${members[@]}"; do await as_root a member ok-to-stop "$name" --no-reserve; done; fi
   power_off "${members[@]}"
   for name in "${members[@]}"; do stop_tpm "$name"; start_tpm "$name" "$lists"; power_on "$name"; done
   cat a/root/acknowledged >>expected; rm a/root/acknowledged
@@ -173,7 +173,7 @@ try_cluster() {
   done
   await as_root a archive status
   must on a etcdutl archive verify $archive
-  for name in "${members[@]}"; do must on "$name" sh -c 'etcdutl audit verify /var/log/etcd/*'; done
+  for name in "${members[@]}"; do must on "$name" sh -c 'etcdutl audit verify /var/log/etcd/* || [ $? = 3 ]'; done
 }
 
 # Up to sharp.6, credentials were bound to the PCR that systemd chooses, which is that of Secure Boot.

@@ -23,8 +23,6 @@ internal sealed record CheckReport
 
     public bool WouldStart => Problems.All(static problem => problem.Need is Archive or Renewal or NextBoot.Reboot);
 
-    public bool MayFailAfterReboot => Problems.Any(static problem => problem.Need == NextBoot.Reboot);
-
     public string ProblemLines => string.Concat(Problems.Select(static one => $"  problem  {one.Message}\n  fix      {one.Fix}\n"));
 
     public string WarningLines => string.Concat(Warnings.Select(static one => $"  warning  {one}\n"));

@@ -45,7 +45,7 @@ internal static class ServiceCheck
         {
             stamps.Record(
                 report.Problems.Any(static each => each.Need == CheckReport.Systemd) ? RecordedVerdict.Broken
-                : !report.WouldStart || report.MayFailAfterReboot ? RecordedVerdict.None
+                : !report.IsReady ? RecordedVerdict.None
                 : HasNewSecrets(files) ? RecordedVerdict.PassedWithNewSecrets
                 : RecordedVerdict.Passed);
         }

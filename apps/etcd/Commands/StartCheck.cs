@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using Etcd.Archive;
-using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
-using Etcd.Archive.Writing;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
@@ -95,18 +93,7 @@ internal static class StartCheck
         IReadOnlyList<int> timelines = await TimelineReader.ListTimelinesAsync(store, cancellationToken);
         if (timelines.Count > 0 && isNewCluster && options.InitialCluster.Split(',').Length == 1)
             throw ArchiveInUse(store);
-        foreach (int timeline in timelines)
-            await store.ListAsync(new ObjectNames(timeline).Bases, cancellationToken); // It fails if the user may not read the timeline.
-        string probe = Leftovers.ProbeName(Guid.NewGuid());
-        await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
-        try
-        {
-            await store.ReadAsync(probe, mostBytes: 1, cancellationToken);
-        }
-        finally
-        {
-            await Leftovers.DeleteAsync(store, [probe], cancellationToken);
-        }
+        await ArchiveTrial.RunAsync(store, timelines, cancellationToken);
     }
 
     /// <summary>Collects the warnings that the member would log at its start.</summary>

@@ -16,6 +16,12 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
     private static readonly TimeSpan s_timeToCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The facts and the index on which the last verdict rests.</summary>
+    private (ClusterFacts Facts, ulong Index)? _judged;
+
+    /// <summary>Whether members that may stop count as stopped for other callers, until they have restarted.</summary>
+    public bool Reserves { get; init; }
+
     /// <param name="select">Finds the ids of the members that would stop, among those that the cluster lists.</param>
     public async Task<StopVerdict> AskAsync(Func<ClusterFacts, IReadOnlyCollection<ulong>> select, CancellationToken cancellationToken)
     {
@@ -23,7 +29,9 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
         // In an idle cluster nobody else gives a disk that has become slow the writes that would show it.
         for (int probes = 1; verdict.DoubtsDisk && probes < MostProbes; probes++)
             verdict = await ProbeAsync(select, cancellationToken);
-        return verdict;
+        return verdict.IsOk && Reserves && _judged is var (facts, index)
+            ? await new StopReservations(client, clock).ReserveAsync(verdict, facts, select(facts), index, cancellationToken)
+            : verdict;
     }
 
     /// <summary>Writes one entry, and judges the members when they have had time to save it.</summary>
@@ -47,7 +55,8 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
         long started = clock.GetTimestamp();
         while (true)
         {
-            var verdict = StopVerdict.Of(facts with { Alarms = alarms is null ? [] : [.. alarms.Alarms] }, stopping, index);
+            _judged = (facts = facts with { Alarms = alarms is null ? [] : [.. alarms.Alarms] }, index);
+            var verdict = StopVerdict.Of(facts, stopping, index);
             if (alarms is null)
                 return verdict.IsOk ? new StopVerdict(false, $"the cluster did not confirm that it has a quorum: {failure}") : verdict;
             if (verdict.IsOk && alarms.Alarms.All(static alarm => alarm.Alarm != AlarmType.Corrupt) && await HaveDifferentDataAsync(facts))

@@ -51,7 +51,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         .Where(reported => reported.Risk == HealthRisk.Restart && isFatal == (reported.Problem.Level != HealthLevel.Warning))
         .Select(reported => $"{member.Title} {reported.Problem.Summary}");
 
-    private static StopVerdict OfQuorum(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
+    internal static StopVerdict OfQuorum(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
     {
         MemberFacts[] voters = [.. facts.Voters.Where(static voter => voter.Id != 0)];
         MemberFacts[] left = [.. voters.Where(voter => !stopping.Contains(voter.Id))];

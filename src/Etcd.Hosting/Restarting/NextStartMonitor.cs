@@ -1,3 +1,6 @@
+using Etcd.Archive;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Stores;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Platform;
@@ -11,7 +14,7 @@ namespace Etcd.Hosting.Restarting;
 /// that it needs in memory, so it would otherwise find a missing or broken file only at that start.</summary>
 internal sealed class NextStartMonitor(PresentStart present)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30), s_archiveLimit = TimeSpan.FromSeconds(3);
 
     /// <summary>Any one of these will do.</summary>
     private static readonly string[] s_openSsl = ["libssl.so.3", "libssl.so.4", "libssl.so.1.1"];
@@ -66,7 +69,7 @@ internal sealed class NextStartMonitor(PresentStart present)
         ServerOptions next = changed is null ? ReadConfigFile()
             : changed.Failure is { } mistake ? throw new BootException(mistake, "correct that setting") : changed.Options;
         List<StartFinding> findings = new NextStart(next, present, Logger.None, CancellationToken.None).Judge();
-        findings.AddRange(StartFinding.Collect(("libraries", () => CheckLibraries(next, unit))));
+        findings.AddRange(StartFinding.Collect(("libraries", () => CheckLibraries(next, unit)), ("archive", () => CheckArchive(next))));
         if (unit is not null)
         {
             // Settings that root has proved and this member cannot read may name other files.
@@ -75,6 +78,37 @@ internal sealed class NextStartMonitor(PresentStart present)
             findings.AddRange(new NextBoot(unit, paths, isRunning: true, isMember: true).Judge());
         }
         return findings.Select(static finding => finding.Problem).Concat(doubt is null ? [] : [doubt]);
+    }
+
+    /// <summary>The archive in use has health checks of its own, and a restart makes it no worse. Root's trial counts for more than this
+    /// one, because the next start may have other credentials.</summary>
+    private IEnumerable<HealthProblem> CheckArchive(ServerOptions next)
+    {
+        if (next.ArchiveUrl.Length == 0 || next.ArchiveUrl == present.Options.ArchiveUrl || _unit is { HasProvedChange: true })
+            return [];
+        using var limit = new CancellationTokenSource(s_archiveLimit);
+        try
+        {
+            TryAsync().GetAwaiter().GetResult();
+            return [];
+        }
+        catch (Exception failure) when (failure is ArchiveException or OperationCanceledException)
+        {
+            return
+            [
+                new(HealthLevel.Error, "would not be backed up after its next start: the archive in its new settings does not work")
+                {
+                    Cause = failure is ArchiveException ? failure.Message : $"no response within {s_archiveLimit.TotalSeconds:0} s",
+                    Fix = "correct its archive-url; `etcd check` on its machine says more",
+                },
+            ];
+        }
+
+        async Task TryAsync()
+        {
+            using IObjectStore store = ObjectStores.Open(next.ArchiveUrl);
+            await ArchiveTrial.RunAsync(store, await TimelineReader.ListTimelinesAsync(store, limit.Token), limit.Token);
+        }
     }
 
     private ServerOptions ReadConfigFile()

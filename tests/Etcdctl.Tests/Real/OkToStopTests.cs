@@ -24,6 +24,23 @@ public sealed class OkToStopTests : IDisposable
         Assert.Equal(1, (await OurMembers.UntilAsync(own, "does not respond", "member", "ok-to-stop", "a")).Code);
     }
 
+    [Fact]
+    public async Task OkToStop_ForThreeMembersAtOnce_AgreesForOne()
+    {
+        string[] names = ["a", "b", "c"], endpoints = _members.Start(names, static _ => []);
+        foreach (string name in names)
+            await OurMembers.UntilAsync(endpoints[0], $"{name}: 2 of 3 voters would be left", "member", "ok-to-stop", name, "--no-reserve");
+
+        ToolResult[] results = await Task.WhenAll(names.Select((name, i) => Task.Run(() => AskAsync(name, i))));
+
+        int winner = Assert.Single(results.Index(), static each => each.Item.Code == 0).Index, other = (winner + 1) % names.Length;
+        Assert.Equal(0, (await AskAsync(names[winner], other)).Code);
+        Assert.Contains($"{names[winner]} got permission", (await AskAsync(names[other], other)).Output, StringComparison.Ordinal);
+
+        Task<ToolResult> AskAsync(string name, int at) =>
+            Tool.RunAsync("member", "ok-to-stop", name, $"--endpoints={endpoints[at]}", "--command-timeout=30s");
+    }
+
     private static async Task<bool> LeadsAsync(string endpoint)
     {
         ToolResult printed = await OurMembers.UntilAsync(endpoint, "\"leader\"", "endpoint", "status", "-w=json");

@@ -9,7 +9,9 @@ namespace Etcdctl.Commands.Doctor;
 /// <summary><c>member ok-to-stop</c>: whether the cluster keeps its quorum without some members.</summary>
 internal static class OkToStopCommand
 {
-    public static Command Create() => new()
+    private const string NoReserve = "no-reserve";
+
+    public static Command Create() => new Command
     {
         Use = "ok-to-stop <memberName|memberID>...",
         Short = "Says whether the cluster keeps a healthy quorum without these members",
@@ -17,30 +19,34 @@ internal static class OkToStopCommand
         Long = """
             Asks every member, and says whether the other voters are a quorum that is healthy and has caught up,
             and whether these members could start again: their encryption key, certificates and config file still work.
-            It changes nothing and reserves nothing: run it right before stopping a member, one machine at a time.
+            Run it right before you stop a member. If it agrees, other calls count that member as stopped for 30 s, or until it
+            has restarted. The reservation is a lease without keys.
 
             Exit code 0: the members may stop; 1: they must not, or the cluster does not tell;
             2: the login has failed; 128: there is no such member.
             """,
         Run = RunAsync,
         CheckArguments = static arguments => arguments.Count > 0 ? null : "ok-to-stop needs the name or the ID of a member",
-    };
+    }.With(Flag.Bool(NoReserve, value: false, "only ask: make no reservation, and ignore those of other callers"));
 
     private static async Task RunAsync(Invocation invocation)
     {
         using var cluster = new ClusterView(invocation);
-        var survey = new StopSurvey(cluster.Client, cluster.FindMembersAsync, cluster.Limit, TimeProvider.System);
+        var survey = new StopSurvey(cluster.Client, cluster.FindMembersAsync, cluster.Limit, TimeProvider.System)
+        {
+            Reserves = !invocation.Flags.IsOn(NoReserve),
+        };
         string[] names = [.. invocation.Arguments];
         StopVerdict verdict = await survey.AskAsync(facts => [.. names.Select(name => Find(name, facts))], invocation.Interrupted);
-        invocation.ResultOutput().Write(!invocation.WritesJson
-            ? Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n"
-            : ToJson(json =>
+        invocation.Report(
+            () => Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n",
+            () => ToJson(json =>
             {
                 json.WriteBoolean("ok", verdict.IsOk);
                 json.WriteString("reason", verdict.Reason);
             }));
         if (!verdict.IsOk)
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static ulong Find(string word, ClusterFacts facts)

@@ -20,6 +20,8 @@ internal static class Calls
     /// <summary>For a serializable read by a client that has one endpoint. The member serves it even if it has no quorum.</summary>
     public static readonly CallOptions OfThisMember = Repeatable with { Metadata = new Metadata { { GrpcHeaders.ThisMember, "true" } } };
 
+    public static readonly CallOptions NeedsPassword = new() { Metadata = new Metadata { { GrpcHeaders.NeedsPassword, "true" } } };
+
     public static async Task<TResponse> SendAsync<TRequest, TResponse>(
         this ICallInvoker invoker, GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)
         where TRequest : IMessage

@@ -18,6 +18,9 @@ public static class GrpcHeaders
     /// <summary>Our own request header, with the value <c>true</c>: the caller means this very member, even if it is not ready.</summary>
     public const string ThisMember = "etcd-this-member";
 
+    /// <summary>With <c>true</c>, a change of password fails for a user without one. Go's etcd reports success, and sets none.</summary>
+    public const string NeedsPassword = "etcd-needs-password";
+
     /// <summary>Whether a content type is <c>application/grpc</c>, alone or followed by <c>+subtype</c> or <c>;parameters</c>.</summary>
     public static bool IsGrpc(string? contentType) =>
         contentType is not null

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
@@ -102,7 +103,31 @@ internal static class UserCommands
         await ArchiveWait.RevokeAsync(invocation, client, ChangeAsync, new EtcdCredentials(user, password));
 
         async Task ChangeAsync() =>
-            invocation.Printer.UserChangePassword(await client.Auth.UserChangePasswordAsync(user, password, invocation.Interrupted));
+            invocation.Printer.UserChangePassword(await SetPasswordAsync(client.Auth, user, password, invocation.Interrupted));
+    }
+
+    /// <summary>For a user without a password, Go's etcd reports success and sets none. Only a login shows that.</summary>
+    private static async Task<AuthUserChangePasswordResponse> SetPasswordAsync(
+        AuthClient auth, string user, string password, CancellationToken cancellationToken)
+    {
+        AuthUserChangePasswordResponse? response = null;
+        try
+        {
+            response = await auth.SetPasswordAsync(user, password, cancellationToken);
+            await auth.TryPasswordAsync(user, password, cancellationToken);
+            return response;
+        }
+        catch (EtcdClientException failure) when (failure.Is(EtcdError.PasswordForNoPasswordUser))
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"no password was set: {user} was added without one, and can only log in with a certificate; "
+                    + "add another user with a password, and grant it the same roles");
+        }
+        catch (EtcdClientException) when (response is not null)
+        {
+            return response; // Authentication is off, or this port takes no logins.
+        }
     }
 
     private static async Task GrantRoleAsync(Invocation invocation)

@@ -40,6 +40,17 @@ public sealed class AuthClient
     public Task<AuthUserChangePasswordResponse> UserChangePasswordAsync(string name, string password, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = name, Password = password }, Calls.Once, cancellationToken);
 
+    /// <summary>Like <see cref="UserChangePasswordAsync"/>, but this server rejects it for a user who cannot have a password.</summary>
+    internal Task<AuthUserChangePasswordResponse> SetPasswordAsync(string name, string password, CancellationToken cancellationToken) =>
+        _connection.SendAsync(
+            AuthMethods.UserChangePassword, new AuthUserChangePasswordRequest { Name = name, Password = password }, Calls.NeedsPassword,
+            cancellationToken);
+
+    /// <summary>Logs in once, and does not use the token.</summary>
+    internal Task<AuthenticateResponse> TryPasswordAsync(string name, string password, CancellationToken cancellationToken) =>
+        _connection.SendAsync(
+            AuthMethods.Authenticate, new AuthenticateRequest { Name = name, Password = password }, Calls.Once, cancellationToken);
+
     public Task<AuthUserGrantRoleResponse> UserGrantRoleAsync(string user, string role, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(AuthMethods.UserGrantRole, new AuthUserGrantRoleRequest { User = user, Role = role }, Calls.Once, cancellationToken);
 

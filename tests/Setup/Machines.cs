@@ -54,6 +54,9 @@ internal sealed class Machines : IDisposable
 
     public Task<string> FailAsync(string command, params string[] expected) => RunAsync($"! {command}", expected);
 
+    /// <summary>The command must end with the exit code for a job that is done in part, or unchecked.</summary>
+    public Task<string> IncompleteAsync(string command, params string[] expected) => RunAsync($"{command}; test $? = 3", expected);
+
     public Task UntilAsync(string command, string expected) =>
         _shell.RepeatAsync(command, result => (result.Output + result.Error).Contains(expected, StringComparison.Ordinal));
 

@@ -86,8 +86,11 @@ internal static class RoleCommands
         };
         KeyRange range = Range(invocation.Flags, [.. arguments.Skip(2)]);
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.RoleGrantPermission(arguments[0],
-            await client.Auth.RoleGrantPermissionAsync(arguments[0], type, range, invocation.Interrupted));
+        // A grant replaces the one for the same range, so any but the widest may take a right away.
+        await (type == Permission.Types.Type.Readwrite ? ChangeAsync() : ArchiveWait.RevokeAsync(invocation, client, ChangeAsync));
+
+        async Task ChangeAsync() => invocation.Printer.RoleGrantPermission(
+            arguments[0], await client.Auth.RoleGrantPermissionAsync(arguments[0], type, range, invocation.Interrupted));
     }
 
     private static async Task RevokeAsync(Invocation invocation)

@@ -1,4 +1,3 @@
-using System.Text;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Grpc;
@@ -21,7 +20,7 @@ public sealed class ArchiveWaitTests
         var status = new ArchiveStatusResponse { Url = "file:///share", AppliedIndex = 9, RestorableIndex = 9 };
         Assert.Equal("", await WarningsAsync(status));
         status.Problems.Add(new ArchiveFault { Message = "timeline 1 has vanished" });
-        Assert.Matches("^warning: .*timeline 1 has vanished.* would give the access back", await WarningsAsync(status));
+        Assert.Matches("^Incomplete: .*timeline 1 has vanished.* would give the access back", await WarningsAsync(status));
     }
 
     [Fact]
@@ -29,7 +28,7 @@ public sealed class ArchiveWaitTests
 
     [Fact]
     public async Task ChangeThatEndsTheCallersOwnRights_IsNotConfirmed() =>
-        Assert.Matches("^warning: .*not logged in as root", await WarningsAsync(new() { Url = "file:///share" }, endsRights: true));
+        Assert.Matches("^Incomplete: .*not logged in as root", await WarningsAsync(new() { Url = "file:///share" }, endsRights: true));
 
     [Fact, SystemTest]
     public async Task RootThatChangesItsOwnPassword_Waits()
@@ -64,11 +63,9 @@ public sealed class ArchiveWaitTests
                 _ => status,
             },
         });
-        using var errors = new MemoryStream();
-        var terminal = new Terminal(Stream.Null, new ByteWriter(Stream.Null), new ByteWriter(errors), new ToolInput().Environment);
+        var terminal = new Terminal(Stream.Null, new ByteWriter(Stream.Null), new ByteWriter(Stream.Null), new ToolInput().Environment);
         using var invocation = new Invocation(UserCommands.Create(), new FlagSet(), terminal, TestContext.Current.CancellationToken);
         await ArchiveWait.RevokeAsync(invocation, client, () => Task.FromResult(isDenied = endsRights));
-        terminal.Error.Flush();
-        return Encoding.UTF8.GetString(errors.ToArray());
+        return invocation.Outcome is { Ending: not Ending.Done } outcome ? $"{outcome.Ending}: {outcome.Reasons.Single()}" : "";
     }
 }

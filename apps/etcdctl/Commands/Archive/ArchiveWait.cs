@@ -1,3 +1,4 @@
+using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Errors;
@@ -6,11 +7,14 @@ using Etcdctl.Cli;
 
 namespace Etcdctl.Commands.Archive;
 
-/// <summary>Waits until a cluster's archive has a change that was just made, or warns. The archive follows the cluster, so until then a
-/// restore would undo the change.</summary>
+/// <summary>Waits until a cluster's archive has a change that was just made. The archive follows the cluster, so until then a restore
+/// would undo the change, and the command is incomplete.</summary>
 internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10), s_pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30), s_pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>An archive that reports a problem may not recover by itself.</summary>
+    private static readonly TimeSpan s_limitWithProblem = TimeSpan.FromSeconds(10);
 
     /// <summary>The last that was read; null if the cluster has no archive, or does not tell this user.</summary>
     public ArchiveStatusResponse? Status { get; private set; }
@@ -62,9 +66,9 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         }
         if (obstacle is not null)
         {
-            invocation.Terminal.Error.WriteLine(
-                $"warning: the archive has not confirmed this change: {obstacle}. Until it has it, a restore {loss}; "
-                + "see: etcdctl archive status");
+            invocation.End(CommandOutcome.Incomplete(
+                $"the cluster has this change, but the archive has not confirmed it: {obstacle}. Until it has it, a restore {loss}; "
+                + "see: etcdctl archive status"));
         }
     }
 
@@ -80,16 +84,33 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         ArchiveStatusResponse status = await client.Maintenance.AnyArchiveStatusAsync(new() { Linearizable = true }, cancellationToken);
         ulong index = Math.Max(first.AppliedIndex, status.AppliedIndex);
         IList<Member> members = (await client.Cluster.ListAsync(isSerializable: true, cancellationToken)).Members;
+        long began = TimeProvider.System.GetTimestamp();
         while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index))
         {
+            if (status.Problems.Count > 0 && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
+                break;
             await Task.Delay(s_pause, cancellationToken);
             // Only the writer knows of the set-up. The user's endpoint may be the only way to it.
-            Status = status = members.FirstOrDefault(one => one.ID == status.WriterId) is { ClientURLs: [var url, ..] } writer
-                && (writer.ID != first.Header.MemberId || client.Endpoints.Count > 1)
-                ? await client.Maintenance.ArchiveStatusAsync(url, cancellationToken)
-                : await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
+            string? url = status.WriterId != first.Header.MemberId || client.Endpoints.Count > 1
+                ? members.FirstOrDefault(one => one.ID == status.WriterId)?.ClientURLs.FirstOrDefault()
+                : null;
+            Status = status = await AskWriterAsync(url, cancellationToken)
+                ?? await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
         }
         // An archive that has a problem may be the wrong one, such as a bare mount point.
         return status.Problems.FirstOrDefault()?.Message;
+    }
+
+    /// <returns>Null if the writer is out of reach. If it is down, another member takes over.</returns>
+    private async Task<ArchiveStatusResponse?> AskWriterAsync(string? url, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return url is null ? null : await client.Maintenance.ArchiveStatusAsync(url, cancellationToken);
+        }
+        catch (EtcdClientException failure) when (failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+        {
+            return null;
+        }
     }
 }

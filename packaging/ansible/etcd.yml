@@ -47,3 +47,13 @@
   tasks:
     - ansible.builtin.include_tasks: tasks/upgrade.yml
       when: inventory_hostname in etcd_members and etcd_pending.stdout != 'nothing'
+
+- name: Fail if a member serves, but is not ready for its next start or has no working archive
+  hosts: etcd
+  become: true
+  gather_facts: false
+  tasks:
+    - name: Check the member again
+      ansible.builtin.command: etcd check
+      changed_when: false
+      when: etcd_setup.rc | default(0) != 0 or not (etcd_setup.stdout | default('{}') | from_json).ready | default(true)

@@ -21,7 +21,8 @@ public sealed class DrillTests
         Assert.Matches("cluster-name: .?copy of production", site.Read("drill/etcd.yaml"));
         Assert.NotEqual(site.Read("a/ca/ca.pem"), site.Read("drill/ca/ca.pem"));
         await site.FailAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY --if-needed", "another cluster");
-        await site.RunAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY", "not ready to start", "--from");
+        await site.IncompleteAsync(
+            "etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY", "not ready to start", "--from");
         await site.RunAsync("etcdutl restore $URL --config-file old/etcd.yaml");
         await site.RunAsync(As("a", "put order paid"));
         // With the member's key, which this shell has not been given.

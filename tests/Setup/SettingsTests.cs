@@ -9,7 +9,7 @@ public sealed class SettingsTests
     {
         using var site = new Machines();
 
-        string said = await site.RunAsync(
+        string said = await site.IncompleteAsync(
             "VAULT_ADDR=https://$NET.7:8200 VAULT_TOKEN=secret AWS_REGION=unused etcd init --name a --address $NET.1 --dir a "
                 + "--encryption-key vault:transit/etcd --archive-url $URL/missing",
             "not ready to start", ":8200", "archive/missing", "gets VAULT_ADDR, VAULT_TOKEN from");
@@ -17,10 +17,12 @@ public sealed class SettingsTests
         Assert.DoesNotContain("Start it", said, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", said, StringComparison.Ordinal);
         await site.FailAsync("etcd check --config-file a/etcd.yaml", ".7:8200");
+        await site.IncompleteAsync(
+            "etcd init --name a --address $NET.1 --dir a --if-needed -w json", "\"changed\":false", "\"outcome\":\"incomplete\"");
         await site.RunAsync("sed -i /^encryption-key/d a/etcd.yaml && mkdir archive/missing && etcd check --config-file a/etcd.yaml");
         await site.StartAsync("a");
         await site.RunAsync("etcd check --config-file a/etcd.yaml && mkdir b && echo 'limits-file: /nowhere' >b/etcd.yaml");
-        await site.RunAsync("etcd init --name b --address $NET.1 --dir b", "already in use", "/nowhere");
+        await site.IncompleteAsync("etcd init --name b --address $NET.1 --dir b", "already in use", "/nowhere");
     }
 
     [Fact]
@@ -30,11 +32,11 @@ public sealed class SettingsTests
             + "STORAGE_EMULATOR_HOST=$NET.7:2 GOOGLE_APPLICATION_CREDENTIALS=key etcd init --name a --address $NET.1";
         using var site = new Machines();
 
-        await site.RunAsync(
-            $"{Init} --dir g --archive-url gs://backups && cat g/etcd.yaml",
-            "gets STORAGE_EMULATOR_HOST, GOOGLE_APPLICATION_CREDENTIALS from", $"CREDENTIALS: '{site.PathOf("key")}'");
+        await site.IncompleteAsync(
+            $"{Init} --dir g --archive-url gs://backups", "gets STORAGE_EMULATOR_HOST, GOOGLE_APPLICATION_CREDENTIALS from");
+        await site.RunAsync("cat g/etcd.yaml", $"CREDENTIALS: '{site.PathOf("key")}'");
         await site.RunAsync("mkdir a && printf 'environment:\\n  AZURE_STORAGE_SAS_TOKEN: sig=a\\n' >a/etcd.yaml");
-        await site.RunAsync($"{Init} --dir a --archive-url azblob://backups", "gets AZURE_STORAGE_SERVICE_ENDPOINT from");
+        await site.IncompleteAsync($"{Init} --dir a --archive-url azblob://backups", "gets AZURE_STORAGE_SERVICE_ENDPOINT from");
     }
 
     [Fact]
@@ -42,7 +44,8 @@ public sealed class SettingsTests
     {
         using var site = new Machines();
         await site.InitAsync("a", 1, "$KEY");
-        await site.RunAsync($"openssl rand -hex 32 >other && {Join("b", 2)} --encryption-key file:other", "wrong encryption key");
+        await site.IncompleteAsync(
+            $"openssl rand -hex 32 >other && {Join("b", 2)} --encryption-key file:other", "wrong encryption key");
         await site.RunAsync("printf '# mine\\nmax-txn-ops: 7\\n' >>b/etcd.yaml");
         await site.RunAsync("""mkdir wal && touch wal/0.wal && echo "wal-dir: $PWD/wal" >>b/etcd.yaml""");
         await site.FailAsync(Join("b", 3), "holds the log of a member");

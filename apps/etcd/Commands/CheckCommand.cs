@@ -48,7 +48,7 @@ internal static class CheckCommand
         if (!run.WritesJson)
             run.Terminal.Out.Write(report.WarningLines + (report.IsReady ? verdict + ".\n" : report.ProblemLines + restart));
         run.Report(report.WriteTo);
-        run.ExitCode = report.IsReady ? ExitCode.Success : ExitCode.Error;
+        run.End(report.IsReady ? CommandOutcome.Done : CommandOutcome.Failed());
     }
 
     private static async Task<CheckReport> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)

@@ -136,7 +136,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         record.Write(Folder.RecordFile, ManagedFiles.Real);
     }
 
-    /// <summary>Prints the result of a set-up. It says "Start it" only if <c>etcd check</c> finds nothing.</summary>
+    /// <summary>Prints the result of a set-up. It says "Start it", and is done, only if <c>etcd check</c> finds nothing.</summary>
     /// <param name="known">What the command itself has found.</param>
     public async Task ReportChangeAsync(ulong memberId, BootException? known = null, RestoreReport? restored = null)
     {
@@ -194,14 +194,19 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         return known is null ? report : report.WithProblems(known);
     }
 
-    private void Report(ulong memberId, CheckReport check, bool isChanged, RestoreReport? restored) => run.Report(json =>
+    private void Report(ulong memberId, CheckReport check, bool isChanged, RestoreReport? restored)
     {
-        json.Member("changed", isChanged).Member("name", plan.Name).Id("memberId", memberId).Member("clientUrl", Folder.ClientUrl)
-            .Member("peerUrl", Folder.PeerUrl).Member("settingsFile", Folder.Settings.Path).Member("etcdctlEnv", Folder.ClientFile);
-        if (restored is { Data: var data })
-            json.Id("clusterId", restored.ClusterId).Member("revision", data.Content.Revision).Member("time", data.Plan?.Time);
-        check.WriteTo(json);
-    });
+        if (!check.IsReady)
+            run.End(CommandOutcome.Incomplete($"{plan.Name} is set up, but not ready; correct each problem until `etcd check` passes"));
+        run.Report(json =>
+        {
+            json.Member("changed", isChanged).Member("name", plan.Name).Id("memberId", memberId).Member("clientUrl", Folder.ClientUrl)
+                .Member("peerUrl", Folder.PeerUrl).Member("settingsFile", Folder.Settings.Path).Member("etcdctlEnv", Folder.ClientFile);
+            if (restored is { Data: var data })
+                json.Id("clusterId", restored.ClusterId).Member("revision", data.Content.Revision).Member("time", data.Plan?.Time);
+            check.WriteTo(json);
+        });
+    }
 
     /// <summary>The command that frees the folder for another member. The operator's files and settings stay, such as the encryption key
     /// and the line that names it.</summary>

@@ -79,7 +79,7 @@ internal sealed class NewCas(MemberFolder folder, CompanyFlags? company, KeySpec
         AuthorityFolder.Write(folder.Layout.AuthorityFolder, authority, folder.OpenFiles());
         ManagedFiles.Real.WritePublic(OpenRequest, request);
         run.Terminal.Out.WriteLine(company.WriteRequest(request, "repeat this command, and add"));
-        run.Report(json => json.Member("changed", true).Member("ready", false).Member("caRequest", Path.GetFullPath(company.RequestFile)));
+        run.Report(json => json.Member("changed", true).Member("caRequest", Path.GetFullPath(company.RequestFile)));
         return true;
     }
 

@@ -9,8 +9,9 @@
   vars:
     source: "{{ ['--from', etcd_restore_from] if etcd_restore_from is defined else ['--if-needed'] }}"
   register: etcd_setup
-  changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed
-  until: etcd_setup.rc == 0
+  changed_when: etcd_setup.rc in [0, 3] and (etcd_setup.stdout | from_json).changed
+  failed_when: etcd_setup.rc not in [0, 3]
+  until: etcd_setup.rc in [0, 3]
   retries: 3
   delay: 3
 

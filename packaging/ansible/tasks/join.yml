@@ -24,8 +24,9 @@
     argv: "{{ etcd_with_login + ['join', '--if-needed', '--token-file', '-'] + etcd_member_flags }}"
     stdin: "{{ (etcd_invitation.stdout | from_json).token }}"
   register: etcd_setup
-  changed_when: etcd_setup.rc == 0 and (etcd_setup.stdout | from_json).changed
-  until: etcd_setup.rc == 0
+  changed_when: etcd_setup.rc in [0, 3] and (etcd_setup.stdout | from_json).changed
+  failed_when: etcd_setup.rc not in [0, 3]
+  until: etcd_setup.rc in [0, 3]
   retries: 3
   delay: 3
   ignore_errors: true
@@ -34,7 +35,7 @@
 - name: Withdraw the invitation if the join has failed
   ansible.builtin.command: "{{ etcd_ctl }} invitation withdraw {{ inventory_hostname | quote }}"
   delegate_to: "{{ etcd_inviter }}"
-  when: etcd_setup.rc != 0
+  when: etcd_setup.rc not in [0, 3]
   ignore_errors: true
 
 - ansible.builtin.import_tasks: start.yml

@@ -12,7 +12,8 @@
     argv: "{{ ['etcd', 'join', '--if-needed'] + etcd_member_flags }}"
   register: etcd_setup
   changed_when: false
-  until: etcd_setup.rc == 0
+  failed_when: etcd_setup.rc not in [0, 3]
+  until: etcd_setup.rc in [0, 3]
   retries: 5
   delay: 2
 

@@ -24,11 +24,11 @@ internal sealed class RehearsalReport
     /// <summary>Null if this server has not started on the copy.</summary>
     public long? MemoryBytes { get; set; }
 
-    public int ExitCode => Result switch
+    public CommandOutcome CommandOutcome => Result switch
     {
-        Outcome.Ok => 0,
-        Outcome.Incomplete => 2,
-        _ => 1,
+        Outcome.Ok => CommandOutcome.Done,
+        Outcome.Incomplete => CommandOutcome.Incomplete(code: 2),
+        _ => CommandOutcome.Failed(),
     };
 
     private Outcome Result => Count(Outcome.Failed) > 0 ? Outcome.Failed : Count(Outcome.Incomplete) > 0 ? Outcome.Incomplete : Outcome.Ok;

@@ -52,7 +52,7 @@ internal static class RehearseCommand
         if (!run.WritesJson)
             run.Terminal.Out.Write(report.ToString());
         run.Report(report.WriteTo);
-        run.ExitCode = report.ExitCode;
+        run.End(report.CommandOutcome);
     }
 
     /// <summary>If the machine runs out of memory, the kernel ends this process and its children first.</summary>

@@ -18,9 +18,10 @@ public sealed class AuditCommandTests
         await member.StartAsync();
         await member.Client.Kv.PutAsync("app/config", "v");
         await member.Client.Kv.DeleteAsync("app/config");
-        string found = await Wait.ForAsync(
-            async () => (await Tool.RunAsync("audit", "search", path, "--key", "app/config", "--since", "1h ago")).Succeeded().Output,
-            static output => output.Contains("deleted app/config", StringComparison.Ordinal));
+        // The first checkpoint of a new cluster is older than its members, so the search is complete only after the second.
+        string found = (await Wait.ForAsync(
+            () => Tool.RunAsync("audit", "search", path, "--key", "app/config", "--since", "1h ago"),
+            static result => result.ExitCode == 0 && result.Output.Contains("deleted app/config", StringComparison.Ordinal))).Output;
         Assert.Matches(@"delete .*127\.0\.0\.1:\d+ .* OK .* deleted app/config", found);
         Assert.Matches(@"\d\d:\d\d:\d\d\.\d{3}Z ", found);
         string[] verify = ["audit", "verify", logs.Path, "--archive-url", member.Url];

@@ -12,6 +12,9 @@ namespace Etcd.Encryption.Sources;
 /// <param name="environment">Looks up a variable. Outside a service it may also give the file of a credential, for <c>%d/NAME</c>.</param>
 public sealed partial class KeySources(Func<string, string?> environment)
 {
+    /// <summary>The cause in the warning about a Vault token that a member would use up.</summary>
+    public const string LimitedUses = "the token has a limited number of uses, and each check of the key takes one";
+
     private const string Forms = "write file:PATH, vault:MOUNT/KEY or pkcs11:token=TOKEN;object=KEY?module-path=LIBRARY&pin-source=FILE";
 
     public static KeySources OfProcess { get; } = new(Environment.GetEnvironmentVariable);

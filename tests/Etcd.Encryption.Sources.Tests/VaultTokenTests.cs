@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Etcd.Foundation.Health;
 using Etcd.TestKit;
+using Etcd.TestKit.Fakes;
 using Etcd.TestKit.Processes;
 
 namespace Etcd.Encryption.Sources.Tests;
@@ -42,13 +43,31 @@ public sealed class VaultTokenTests : SourceTests
         AssertEnds(await RenewNewAsync("""{"period":"768h","num_uses":2880}"""), "number of uses", days: 1);
 
         Assert.True(await RenewNewAsync("""{"period":"768h"}""") is { IsRenewed: true, Caveat: null });
+        Expiry child = await RenewNewAsync("""{"period":"768h"}""", "create");
+        Assert.Equal((true, null), (child.NeedsAction(DateTimeOffset.UtcNow), child.End));
+        Assert.Contains("not an orphan", child.Cause, StringComparison.Ordinal);
         Expiry brief = await RenewNewAsync("""{"period":"1h"}""");
         Assert.Contains("stopped for longer than its period of 1h", brief.Caveat, StringComparison.Ordinal);
-        await vault.PostAsync("auth/token/roles/member", new() { ["token_period"] = "240h" });
+        await vault.PostAsync("auth/token/roles/member", new() { ["token_period"] = "240h", ["orphan"] = true });
         Assert.True((await RenewNewAsync("{}", "create/member")).IsRenewed);
 
         await AssertWithoutDefaultPolicyAsync();
         await AssertLoginAsync();
+    }
+
+    /// <summary>Vault Proxy with its cache on responds to every renewal but the first with 500.</summary>
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(2, false)]
+    public void Renew_ThroughAProxyThatFailsRenewals_GoesByTheLookup(int secondsLeft, bool isRenewed)
+    {
+        using var proxy = new ScriptedHttpServer(request => request.Path.EndsWith("/renew-self", StringComparison.Ordinal)
+            ? ScriptedHttpServer.Response(500)
+            : ScriptedHttpServer.Response(
+                200, $$$"""{"data":{"ttl":{{{secondsLeft}}},"creation_ttl":60,"renewable":true,"path":"auth/approle/login"}}"""));
+        (Variables["VAULT_ADDR"], Variables["VAULT_MAX_RETRIES"]) = (proxy.Endpoint, "0");
+
+        Assert.Equal(isRenewed, Renew(Key).IsRenewed);
     }
 
     private static void AssertEnds(Expiry token, string cause, double days)
@@ -98,7 +117,7 @@ public sealed class VaultTokenTests : SourceTests
     private Task<JsonNode?> AddPolicyAsync(string name, string path, string capability) =>
         _vault.PostAsync($"sys/policies/acl/{name}", new() { ["policy"] = $"path \"{path}\" {{ capabilities = [\"{capability}\"] }}" });
 
-    private async Task<Expiry> RenewNewAsync(string settings, string endpoint = "create")
+    private async Task<Expiry> RenewNewAsync(string settings, string endpoint = "create-orphan")
     {
         JsonObject body = JsonNode.Parse(settings)!.AsObject();
         body["policies"] = "etcd";

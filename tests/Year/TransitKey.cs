@@ -17,7 +17,8 @@ internal static class TransitKey
         await vault.PostAsync("sys/mounts/transit", new() { ["type"] = "transit" });
         await vault.PostAsync("transit/keys/etcd");
         await vault.PostAsync("sys/policies/acl/etcd", new() { ["policy"] = Policy });
-        JsonNode? created = await vault.PostAsync("auth/token/create", new() { ["policies"] = new JsonArray("etcd"), ["period"] = "768h" });
+        JsonNode? created =
+            await vault.PostAsync("auth/token/create-orphan", new() { ["policies"] = new JsonArray("etcd"), ["period"] = "768h" });
         await File.WriteAllTextAsync(tokenFile, (string?)created!["auth"]!["client_token"]);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(tokenFile, UnixFileMode.UserRead);

@@ -12,6 +12,7 @@ namespace Etcd.Encryption.Sources.Vault;
 internal sealed class VaultToken(VaultClient vault)
 {
     private const string What = "vault-token", Noun = "a Vault token";
+    private const string OfParent = "the token is not an orphan, so Vault revokes it when the token that made it expires or is revoked";
 
     /// <summary>Vault does not tell a token's maximum TTL, but cuts a longer renewal down to it.</summary>
     private const string LongestRenewal = "87600h";
@@ -62,11 +63,22 @@ internal sealed class VaultToken(VaultClient vault)
         if (data is null or { Renewable: true } && !(left > _renewal?.Lease - PauseFor(_renewal?.Lease ?? default)))
         {
             string increment = hasAgent ? "0" : LongestRenewal;
-            VaultResponse renewed = Served(vault.Post("auth/token/renew-self", "increment", increment, cancellationToken));
-            _renewal = renewed.Lease is { } lease ? new(token, data?.CreationTime, lease, renewed.IsLeaseCapped) : null;
-            left = _renewal?.Lease ?? left;
+            VaultResponse renewed = vault.Post("auth/token/renew-self", "increment", increment, cancellationToken);
+            // A proxy with a cache fails every renewal but the first, and renews the token itself. The lookup shows if it stops.
+            if (renewed.IsOutOfService && data is not null && (hasAgent || !vault.HasToken))
+            {
+                hasAgent = true;
+            }
+            else
+            {
+                _renewal = Served(renewed).Lease is { } lease ? new(token, data?.CreationTime, lease, renewed.IsLeaseCapped) : null;
+                left = _renewal?.Lease ?? left;
+            }
         }
         (TimeSpan? end, Expiry expiry) = Judge(data, left, hasAgent);
+        // Vault does not tell who the parent is, or when it ends. An end that is near enough to be announced says more.
+        if (data is { Orphan: false } && !hasAgent && (expiry.IsRenewed || end > s_notice))
+            (end, expiry) = (null, expiry with { IsRenewed = false, Caveat = null, Cause = OfParent });
         // Each question would take one of a limited number of uses.
         TimeSpan pause = data?.NumUses > 0 ? PauseFor(left ?? TimeSpan.MaxValue) : TimeSpan.Zero;
         return new Finding(token, expiry, end, pause);
@@ -77,7 +89,7 @@ internal sealed class VaultToken(VaultClient vault)
         Expiry Because(string cause) => new(What, Noun, End: null) { Cause = cause, Fix = FixFor(data), Notice = s_notice };
 
         if (data is { NumUses: > 0 } && !hasAgent && !(left < data.NumUses * s_timePerUse && !IsPeriodic(data)))
-            return (data.NumUses * s_timePerUse, Because("the token has a limited number of uses, and each check of the key takes one"));
+            return (data.NumUses * s_timePerUse, Because(KeySources.LimitedUses));
         if (left is not { } ttl)
         {
             return (null, Because($"{vault} lets the token neither look itself up nor renew itself") with
@@ -109,9 +121,6 @@ internal sealed class VaultToken(VaultClient vault)
             double age = expires.ToUnixTimeSeconds() - data.Ttl!.Value - data.CreationTime;
             return (TimeSpan.FromSeconds(data.ExplicitMaxTtl - age), Because("the token has an explicit maximum TTL"));
         }
-        // A token of root has no entity, and root's token does not expire.
-        if (data is { Orphan: false, EntityId: [_, ..] })
-            return (null, Because("the token is not an orphan, so Vault revokes it when the login that made it expires"));
         return (ttl, Because("the token is periodic") with
         {
             IsRenewed = true,

@@ -38,6 +38,16 @@ public sealed class CloudFaultTests : IDisposable
     }
 
     [Theory, SystemTest]
+    [InlineData("se=2031-01-01T00:00:00Z", 2031)]
+    [InlineData("se=2031-01-01T00:00:00Z&ske=2030-01-01T00%3A00%3A00Z", 2030)]
+    [InlineData("ske=2032-01-01T00:00:00Z&se=2031-01-01T00:00:00Z", 2031)]
+    public void Sas_EndsWithItselfOrItsKey_WhicheverIsFirst(string times, int year)
+    {
+        CloudEnvironment.Use(_bucket.Endpoint, _issuer.Endpoint, ("AZURE_STORAGE_SAS_TOKEN", $"sv=2022-11-02&{times}&sig=a"));
+        Assert.Equal(year, Assert.Single(ObjectStores.ListExpiries("azblob://archive")).End?.UtcDateTime.Year);
+    }
+
+    [Theory, SystemTest]
     [MemberData(nameof(Clouds))]
     public async Task Create_TokenExpiresDuringTheUpload_UploadsAllAgainWithANewOne(string cloud)
     {

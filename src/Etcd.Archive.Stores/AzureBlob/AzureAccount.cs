@@ -45,8 +45,11 @@ internal sealed class AzureAccount
     /// <summary>The setting that has the key or the SAS. Null if there is neither, and requests need a token.</summary>
     public string? SecretName { get; }
 
-    public DateTimeOffset? SasExpiry => DateTimeOffset.TryParse(
-        ParameterOf(Sas ?? "", "se"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : null;
+    /// <summary>A SAS of user delegation ends with its key, if that is earlier.</summary>
+    public DateTimeOffset? SasExpiry => ((string[])["se", "ske"]).Min(name => DateTimeOffset.TryParse(
+        ParameterOf(Sas ?? "", name), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+        ? time
+        : (DateTimeOffset?)null);
 
     /// <exception cref="ArchiveException">A setting is missing or malformed.</exception>
     public static AzureAccount Read()

@@ -234,6 +234,15 @@ public sealed class BitnamiTests : IDisposable
         Assert.Contains($"there is the snapshot {folder}/db-", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("no")]
+    [InlineData("yes")]
+    public void Server_OfAnExistingClusterWithoutData_BeginsNoOther(string fromSnapshot)
+    {
+        ToolResult result = Run("run.sh", 0, "ETCD_INITIAL_CLUSTER_STATE=existing", $"ETCD_START_FROM_SNAPSHOT={fromSnapshot}");
+        Assert.Contains("says that there was a cluster", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Server_WithADamagedSnapshot_NamesIt()
     {

@@ -4,6 +4,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Pods;
 using Etcd.Kubernetes;
 using Etcd.Server;
+using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
 
 namespace Etcd.App.Bitnami;
@@ -58,6 +59,13 @@ internal sealed class BitnamiDeployment : IDeployment
         {
             if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
                 new SnapshotFolder(variables).CheckSubfolders();
+            if (BitnamiServer.HasClusterBegun(variables))
+            {
+                throw new BootException(
+                    "no pod has data, and ETCD_INITIAL_CLUSTER_STATE says that there was a cluster",
+                    "put the volumes back, or raise replicaCount so that the pods of left volumes run. To begin an empty cluster, or one "
+                        + "from startFromSnapshot, upgrade once with initialClusterState=new, and delete the pods");
+            }
         }
     }
 }

@@ -55,6 +55,9 @@ internal static class BitnamiServer
         return parsed with { Failure = problem + fix, ExitCode = 1 };
     }
 
+    /// <summary>The charts that set this variable say so from their first upgrade on.</summary>
+    public static bool HasClusterBegun(BitnamiVariables variables) => variables["ETCD_INITIAL_CLUSTER_STATE"] == "existing";
+
     /// <summary>Whether a chart runs the container, or its cluster is named like the pods of a StatefulSet, from NAME-0 on.</summary>
     private static bool IsPod(BitnamiVariables variables) => variables.IsOn("ETCD_ON_K8S")
         || (StatefulSet.Split(variables["ETCD_NAME"]) is var (set, ordinal)
@@ -68,11 +71,12 @@ internal static class BitnamiServer
         environment.TryAdd("ETCD_ADVERTISE_CLIENT_URLS", "http://127.0.0.1:2379");
     }
 
-    /// <summary>After a loss, the cluster's own snapshots are newer than the one that it began with.</summary>
+    /// <summary>After a loss, the cluster's own snapshots are newer than the one that it began with. That one lacks every
+    /// later write, so it is only for a new cluster.</summary>
     /// <returns>Empty for none.</returns>
     private static string FindSnapshot(BitnamiVariables variables) =>
         variables.IsOn("ETCD_DISASTER_RECOVERY") && new SnapshotFolder(variables).List() is [.., var newest] ? newest
-        : variables.IsOn("ETCD_START_FROM_SNAPSHOT")
+        : variables.IsOn("ETCD_START_FROM_SNAPSHOT") && !HasClusterBegun(variables)
             ? Path.Combine(variables.Or("ETCD_INIT_SNAPSHOTS_DIR", "/init-snapshot"), variables["ETCD_INIT_SNAPSHOT_FILENAME"])
         : "";
 }

@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
+using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Remedies;
+using Etcd.Hosting;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Restarting;
@@ -19,6 +21,9 @@ namespace Etcd.App.Commands;
 /// <summary>Judges a member's next start and tries its archive, with the user and the variables of this process.</summary>
 internal static class StartCheck
 {
+    /// <summary>If it is set, a trial also checks that the keys open all that a restore from the archive may need.</summary>
+    public const string ArchiveKeysVariable = "CHECK_ETCD_ARCHIVE_KEYS";
+
     /// <param name="report">What was found so far.</param>
     public static async Task<CheckReport> RunAsync(ServerOptions options, CheckReport report, CancellationToken cancellationToken)
     {
@@ -34,6 +39,8 @@ internal static class StartCheck
         cancellationToken.ThrowIfCancellationRequested();
         if (archive.Exception?.InnerException is { } failure)
             findings.Add(StartFinding.Of(CheckReport.Archive, failure));
+        else if (hasKey && options.ArchiveUrl.Length > 0 && Environment.GetEnvironmentVariable(ArchiveKeysVariable) is not null)
+            report = report.WithProblems(CheckReport.Archive, await FindMissingKeyAsync(options, cancellationToken));
         return report.WithWarnings(warnings.Lines).WithFindings(findings);
     }
 
@@ -94,6 +101,23 @@ internal static class StartCheck
         if (timelines.Count > 0 && isNewCluster && options.InitialCluster.Split(',').Length == 1)
             throw ArchiveInUse(store);
         await ArchiveTrial.RunAsync(store, timelines, cancellationToken);
+    }
+
+    private static async Task<BootException[]> FindMissingKeyAsync(ServerOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using IObjectStore store = ObjectStores.Open(options.ArchiveUrl);
+            using Keyring keys = EncryptionSetup.OpenKeys(options, Logger.None);
+            return await Timeline.ReadAllAsync(store, cancellationToken) is [.., var newest]
+                && await new ArchiveKeyCheck(store, keys).RunAsync(newest, cancellationToken) is { } missing
+                    ? [new($"the archive still needs another key: {missing.Message}", "wait until --archive-retention has passed")]
+                    : [];
+        }
+        catch (ArchiveException failure)
+        {
+            return [new(failure.Message, failure.Fix)];
+        }
     }
 
     /// <summary>Collects the warnings that the member would log at its start.</summary>

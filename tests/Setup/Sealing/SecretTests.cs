@@ -28,6 +28,15 @@ public sealed class SecretTests
         """);
 
     [Fact]
+    public void Key_ThatTheArchiveNeeds_IsDroppedOnlyOnRequest() => Run("""
+        start_tpm; install -d -o etcd /srv/archive; bound --archive-url file:///srv/archive; start_member; openssl rand -hex 32 >new
+        until /given/etcdctl archive status; do sleep 0.2; done
+        etcd secret set encryption-key new; stop_member; start_member
+        fails etcd secret set encryption-key new --only; says 'archive still needs another key'; says --lose-backups; holds new key
+        etcd secret set encryption-key new --only --lose-backups; holds new
+        """);
+
+    [Fact]
     public void ClearedTpm_IsFoundByCheck_AndFixedFromTheRunningMemberOrFromACopy() => Run("""
         start_tpm; bound; start_member; clear_tpm
         fails etcd check; says 'cannot decrypt.*'; says 'etcd secret rebind'; doctor_says 'systemd cannot set up its unit'

@@ -72,6 +72,10 @@ public sealed class TpmTests
         fails sh -c 'echo other | /given/etcd secret set bucket -'; says 'Nothing was changed'
         fails sh -c 'echo other | /given/etcd secret set VAULT_TOKEN -'; says 'denies the use'
         echo $secret | /given/etcd secret set bucket -; /given/etcdutl archive list s3://backups/a
+        for uses in 4 5 6 500; do
+          VAULT_ADDR=http://127.0.0.1:8200 VAULT_TOKEN=$secret vault token create -use-limit=$uses -field=token >limited
+          fails /given/etcd secret set VAULT_TOKEN limited; says 'Nothing was changed'
+        done
         install -o etcd -m 400 key /etc/spare.key; sed -i 's#vault:transit/etcd#file:/etc/spare.key,&#' $conf
         kill $member; wait $member || true; start_member
         fails sh -c 'echo other | /given/etcd secret set VAULT_TOKEN -'; says 'does not work with the new secret'

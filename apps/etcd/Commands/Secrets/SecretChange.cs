@@ -32,6 +32,9 @@ internal sealed class SecretChange(bool? usesTpm)
     /// <summary>False if the running member has the same secrets already.</summary>
     public bool NeedsRestart { get; private set; }
 
+    /// <summary>The change drops keys, so the others must open the whole archive.</summary>
+    public bool GuardsArchive { get; init; }
+
     public string MemberName => _settings[MemberSettings.Name] ?? "default";
 
     public bool IsRunning => MemberProcess.Find(_settings.Service) is not null;
@@ -69,18 +72,21 @@ internal sealed class SecretChange(bool? usesTpm)
     /// exactly if a changed secret is theirs. Then an outage of the bucket does not keep a member from getting its key.</summary>
     public async Task<CheckReport> TryAsync(CancellationToken cancellationToken)
     {
-        using ServiceTrial trial = _settings.NewTrial();
-        foreach ((UnitCredential credential, byte[] bound, _) in _credentials.Values)
-            trial.Replace(credential.Name, bound);
-        CheckReport report = await trial.RunAsync(cancellationToken);
+        CheckReport report = await RunTrialAsync(cancellationToken);
         OutsideService?[] services =
             [.. CredentialVariables.Names.Where(name => NamesChange(_settings[name] ?? "")).Select(OutsideService.Of)];
-        bool concernsArchive = services.Any(static service => service != OutsideService.Vault);
+        bool changesToken = services.Contains(OutsideService.Vault);
+        // The first trial may have used a token up, and Vault says nothing about such a token.
+        if (changesToken && report.WouldStart)
+            report = await RunTrialAsync(cancellationToken);
+        if (changesToken && report.Warnings.Any(static warning => warning.Contains(KeySources.LimitedUses, StringComparison.Ordinal)))
+            report = report.WithProblems("key", new BootException("the member would use the new token up", "see the warning"));
+        bool concernsArchive = GuardsArchive || services.Any(static service => service != OutsideService.Vault);
         string[] schemes =
         [
             .. KeySources.Split(_settings[MemberSettings.EncryptionKey] ?? "").Where(source => !IsFile(source) && NamesChange(source))
                 .Select(static source => source.Split(':')[0]),
-            .. services.Contains(OutsideService.Vault) ? [OutsideService.Vault.Scheme] : (string[])[],
+            .. changesToken ? [OutsideService.Vault.Scheme] : (string[])[],
         ];
         IEnumerable<CheckProblem> ofSources = report.Warnings
             .Where(warning => schemes.Any(scheme => warning.StartsWith(Expiries.CannotUse + scheme, StringComparison.Ordinal)))
@@ -104,6 +110,14 @@ internal sealed class SecretChange(bool? usesTpm)
         PackagedService.Reload();
         _settings.Save();
         _notes.ForEach(say);
+    }
+
+    private async Task<CheckReport> RunTrialAsync(CancellationToken cancellationToken)
+    {
+        using ServiceTrial trial = _settings.NewTrial(checksArchiveKeys: GuardsArchive);
+        foreach ((UnitCredential credential, byte[] bound, _) in _credentials.Values)
+            trial.Replace(credential.Name, bound);
+        return await trial.RunAsync(cancellationToken);
     }
 
     private static bool IsFile(string? source) => source?.StartsWith(FileScheme, StringComparison.Ordinal) == true;

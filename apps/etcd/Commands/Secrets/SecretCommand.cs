@@ -12,7 +12,7 @@ namespace Etcd.App.Commands.Secrets;
 /// <summary><c>etcd secret</c>, which changes the service's credentials (docs/secure/sealed-keys.md#change-a-secret).</summary>
 internal static class SecretCommand
 {
-    private const string Only = "only", Restart = "restart";
+    private const string Only = "only", Restart = "restart", LoseBackups = "lose-backups";
     private const int MostBytes = 64 * 1024;
 
     public static Command<CommandRun> Create() => new Command<CommandRun>
@@ -29,7 +29,8 @@ internal static class SecretCommand
         Run = RunAsync,
     }.With(
         Flag.Bool(Restart, value: false, "then restart the member, if `etcdctl member ok-to-stop` allows it"),
-        Flag.Bool(Only, value: false, "with set, drop the other encryption keys; backups that were made with them need them"),
+        Flag.Bool(Only, value: false, "with set, drop the other encryption keys, unless the archive needs them; older snapshots may, too"),
+        Flag.Bool(LoseBackups, value: false, "with --only, also drop keys without which a part of the archive cannot be restored"),
         Flag.Bool(TpmSecrets.FlagName, value: true, "use the TPM; without it, a thief of the disk can read the secret"));
 
     private static async Task RunAsync(CommandRun run)
@@ -43,10 +44,15 @@ internal static class SecretCommand
         };
         if (run.Flags.IsOn(Only) && verb != "set")
             throw new UsageException("--only goes with set");
+        if (run.Flags.IsOn(LoseBackups) && !run.Flags.IsOn(Only))
+            throw new UsageException($"--{LoseBackups} goes with --only");
         if (!Environment.IsPrivilegedProcess)
             throw new BootException("only root can change the secrets of the etcd service", "run the command with sudo");
         using FileStream exclusive = MemberSetup.Lock(PackagedService.Folder);
-        var change = new SecretChange(run.Flags.IsChanged(TpmSecrets.FlagName) ? run.Flags.IsOn(TpmSecrets.FlagName) : null);
+        var change = new SecretChange(run.Flags.IsChanged(TpmSecrets.FlagName) ? run.Flags.IsOn(TpmSecrets.FlagName) : null)
+        {
+            GuardsArchive = run.Flags.IsOn(Only) && !run.Flags.IsOn(LoseBackups),
+        };
         if (verb == "rebind")
             change.Rebind();
         foreach (string[] pair in run.Arguments.Skip(1).Chunk(2))
@@ -82,6 +88,8 @@ internal static class SecretCommand
         bool isGood = isSaved ? report.WouldStart : report.IsReady;
         run.Terminal.Out.WriteLine(
             !isGood && isSaved ? "The secret is saved, but the member would not start. Do not restart it before `etcd check` passes."
+            : !isGood && change.GuardsArchive && report.WouldStart
+                ? $"Nothing was changed, because the archive may need the other keys. --{LoseBackups} drops them all the same."
             : !isGood ? "Nothing was changed, because the member's start could not be proved."
             : change.IsEmpty ? "Nothing needs to be bound again."
             : run.Flags.IsOn(Restart) || !change.NeedsRestart ? "The member starts with it."
@@ -90,7 +98,9 @@ internal static class SecretCommand
         if (isGood && run.Flags.IsOn(Restart))
             isRestarted = await ServiceRestart.RunAsync(change.MemberName, change.IsRunning, run);
         run.Report(json => report.WriteTo(json.Member("changed", isSaved).Member("restarted", isRestarted)));
-        run.ExitCode = isGood && isRestarted == run.Flags.IsOn(Restart) ? ExitCode.Success : ExitCode.Error;
+        run.End(!isGood ? CommandOutcome.Failed()
+            : report.IsReady && isRestarted == run.Flags.IsOn(Restart) ? CommandOutcome.Done
+            : CommandOutcome.Incomplete());
     }
 
     private static async Task<CheckReport> ExplainAsync(Task<CheckReport> check)

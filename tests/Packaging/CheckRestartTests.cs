@@ -14,14 +14,14 @@ public sealed class CheckRestartTests : IDisposable
     public void Trial_ThatCrashes_PreventsTheRestart() => Assert.Equal(1, ExitCodeAfter("exit 134"));
 
     [Theory]
-    [InlineData("ExecStart=/usr/bin/podman run etcd", 0)]
-    [InlineData("ExecStart=/usr/bin/etcd\nEnvironmentFile=/nonexistent/etcd.conf", 1)]
-    public void Unit_WithUnknownSettings_RestartsOnlyIfItStartsAnotherProgram(string lines, int exitCode)
+    [InlineData("ExecStart=/usr/bin/podman run etcd")]
+    [InlineData("ExecStart=/usr/bin/etcd\nEnvironmentFile=/nonexistent/etcd.conf")]
+    public void Unit_WithUnknownSettings_IsNotRestarted(string lines)
     {
         string unit = _folder.Combine("etcd.service");
         File.WriteAllText(unit, $"[Service]\n{lines}\n");
 
-        Assert.Equal(exitCode, ExitCodeAfter(Assert.Throws<SettingsException>(() => ServerLaunch.FromUnit(unit)).Message));
+        Assert.Equal(1, ExitCodeAfter(Assert.Throws<SettingsException>(() => ServerLaunch.FromUnit(unit)).Message));
     }
 
     [Fact]

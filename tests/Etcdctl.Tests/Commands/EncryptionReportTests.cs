@@ -13,6 +13,19 @@ public sealed class EncryptionReportTests
         var status = new EncryptionStatusResponse { Location = "file:key", ArchiveHasPlainData = archiveHasPlainData };
         var report = new EncryptionReport([new MemberEncryption(1, "a", "http://a:2379", status, Failure: null)]);
         Assert.Equal(expected, report.ToText(DateTimeOffset.UnixEpoch).Split('\n')[0]);
+        Assert.Equal(archiveHasPlainData ? 3 : 0, report.Outcome.Code);
+    }
+
+    [Theory]
+    [InlineData("k", "r", 0)]
+    [InlineData("other", "r", 3)]
+    [InlineData("k", "", 3)]
+    public void Members_ThatAreDoneWithDifferentKeys_AreIncomplete(string key, string recoveryKey, int exitCode)
+    {
+        static MemberEncryption With(string key, string recoveryKey) =>
+            new(1, "a", "http://a:2379", new() { Location = "file:key", KeyName = key, RecoveryKeyName = recoveryKey }, Failure: null);
+
+        Assert.Equal(exitCode, new EncryptionReport([With("k", "r"), With(key, recoveryKey)]).Outcome.Code);
     }
 
     [Fact]

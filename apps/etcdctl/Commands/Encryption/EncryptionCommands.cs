@@ -24,7 +24,8 @@ internal static class EncryptionCommands
             Long = """
                 Asks every member of the cluster, and prints its state, its keys, and each problem with its fix.
 
-                Exit code 0: every member is done; 1: one is off, rewriting, failing or unreachable. --write-out=json is for programs.
+                Exit code 0: every member is done; 1: one is off, rewriting, failing or unreachable; 3: all are done, but
+                their keys differ, or the archive still has readable data. --write-out=json is for programs.
                 """,
             Run = static run => StatusAsync((Invocation)run),
             CheckArguments = NoArguments,
@@ -52,7 +53,7 @@ internal static class EncryptionCommands
         }
         var report = new EncryptionReport(members);
         invocation.Report(() => report.ToText(TimeProvider.System.GetUtcNow()), report.ToJson);
-        invocation.End(report.IsDone ? CommandOutcome.Done : CommandOutcome.Failed());
+        invocation.End(report.Outcome);
     }
 
     private static async Task RotateAsync(Invocation invocation)

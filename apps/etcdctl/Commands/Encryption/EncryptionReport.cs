@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Etcd.Cli;
 using Etcd.Protocol.Encrypting;
 
 namespace Etcdctl.Commands.Encryption;
@@ -10,7 +11,11 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 {
     private const int MostFilesShown = 5;
 
-    public bool IsDone => members.All(static member => member.State == EncryptionState.Done);
+    /// <summary>Members with different keys cannot open each other's snapshots and backups.</summary>
+    public CommandOutcome Outcome => members.Any(static member => member.State != EncryptionState.Done) ? CommandOutcome.Failed()
+        : members.DistinctBy(static member => (member.Status!.KeyName, member.Status.RecoveryKeyName)).Skip(1).Any()
+            || members.Any(static member => member.Status!.ArchiveHasPlainData) ? CommandOutcome.Incomplete()
+        : CommandOutcome.Done;
 
     public string WarningLines => string.Concat(Warnings.Select(static warning => $"warning: {warning}\n"));
 
@@ -47,7 +52,7 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
         using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
             json.WriteStartObject();
-            json.WriteBoolean("done", IsDone);
+            json.WriteBoolean("done", Outcome.Ending == Ending.Done);
             json.WriteStartArray("members");
             foreach (MemberEncryption member in members)
                 Write(json, member);

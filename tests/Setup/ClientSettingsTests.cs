@@ -15,7 +15,7 @@ public sealed class ClientSettingsTests
               'grpc-keepalive-min-time: 1s' 'enable-grpc-gateway: false' 'max-concurrent-streams: 900' >a/etcd.yaml
             """);
         await site.InitAsync("a", 1, "");
-        await site.RunAsync(Join("b", 2), "the cluster has --auth-token=jwt");
+        await site.IncompleteAsync(Join("b", 2), "the cluster has --auth-token=jwt");
         await site.RunAsync("grep auth-token a/etcd.yaml | sed s/a.pem/b.pem/ >>b/etcd.yaml");
         await site.StartAsync("b");
 

@@ -145,7 +145,8 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         CheckReport report = await CheckAsync(known);
         if (report.WarningLines.Length > 0)
             run.Terminal.Out.Write($"\nBefore you start it, read these warnings about {Folder.Settings.Path}:\n{report.WarningLines}");
-        run.Terminal.Out.WriteLine(report.IsReady ? $"\nStart it:\n  {start}" : $"""
+        string when = run.Outcome.Ending == Ending.Done ? "Start it" : "When you have done what is left, start it";
+        run.Terminal.Out.WriteLine(report.IsReady ? $"\n{when}:\n  {start}" : $"""
 
             It is not ready to start. Its settings and variables are in {Folder.Settings.Path}.
             {report.ProblemLines}When that is corrected:

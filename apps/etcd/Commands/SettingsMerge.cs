@@ -45,8 +45,9 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         {
             if (cluster.Flags.TryGetValue(SharedSettings.ManualPrefix + flag, out string? value))
             {
-                run.Note($"warning: the cluster has --{flag}={value}; without it this member would treat callers differently. "
-                    + $"Before you start it, set that in {file.Path}, and copy any key that it names");
+                run.End(CommandOutcome.Incomplete(
+                    $"the cluster has --{flag}={value}; without it this member would treat callers differently. "
+                    + $"Before you start it, set that in {file.Path}, and copy any key that it names"));
             }
         }
         AddVariablesOfShell();

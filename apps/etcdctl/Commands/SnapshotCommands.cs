@@ -17,10 +17,10 @@ namespace Etcdctl.Commands;
 /// <summary><c>snapshot save</c>, and the commands for saved files, which belong to etcdutl.</summary>
 internal static class SnapshotCommands
 {
+    private const string AllowStale = "allow-stale";
+
     // The client has the same limit for the connection, and knows why there is none. It must be the first to end the call.
     private static readonly TimeSpan s_timeToExplain = TimeSpan.FromMilliseconds(500);
-
-    private static readonly TimeSpan s_timeForStatus = TimeSpan.FromSeconds(1);
 
     public static Command Create() => new Command
     {
@@ -34,7 +34,7 @@ internal static class SnapshotCommands
             Short = "Stores an etcd node backend snapshot to a given file",
             Run = SaveAsync,
             CleansUp = true,
-        },
+        }.With(Flag.Bool(AllowStale, value: false, "Save one member as it is, although it may lack writes, as after a lost quorum")),
         OfFiles("restore"),
         OfFiles("status"));
 
@@ -66,25 +66,21 @@ internal static class SnapshotCommands
         if (invocation.Arguments.Count != 1)
             throw Invocation.BadArguments("snapshot save expects one argument");
         string path = invocation.Arguments[0];
-        ClientSettings settings = ClientSettings.From(invocation);
-        // A member adds the others to its etcdctl.env, after itself. A backup job that sources it has to go on working.
-        if (settings.Endpoints.Count > 1 && InviteCommands.IsManaged(invocation))
-            settings = settings with { Endpoints = [settings.Endpoints[0]] };
-        if (settings.Endpoints.Count != 1)
-        {
-            throw new ExitException(ExitCode.Interrupted,
-                $"snapshot must be requested to one selected node, not multiple [{string.Join(' ', settings.Endpoints)}]");
-        }
+        _ = invocation.Printer; // A wrong output format is reported before anything is sent.
+        using CurrentMember.Finding source = invocation.Flags.IsOn(AllowStale)
+            ? await TakeNamedMemberAsync(invocation)
+            : await new CurrentMember(invocation, ClientSettings.From(invocation)).FindAsync();
+        if (!invocation.Flags.IsOn(AllowStale))
+            RequireCurrent(source, path, invocation.Terminal);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
         if (invocation.Globals.IsChanged("command-timeout"))
             limit.CancelAfter(invocation.Globals.Duration("command-timeout") + s_timeToExplain);
-        EtcdClient client = await invocation.ConnectAsync(settings);
         using SnapshotTarget target = SnapshotTarget.Open(path, invocation.Terminal.Out);
         SnapshotResponse last;
         try
         {
             TimeSpan patience = invocation.Globals.Duration("command-timeout");
-            last = await DownloadAsync(client, target, settings.Endpoints[0], patience, ClientLog.For(invocation.Terminal), limit.Token);
+            last = await DownloadAsync(source.Client!, target, source.Endpoint, patience, ClientLog.For(invocation.Terminal), limit.Token);
         }
         catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
         {
@@ -99,8 +95,46 @@ internal static class SnapshotCommands
         report.WriteLine($"Snapshot saved at {path}");
         if (last.Version.Length > 0)
             report.WriteLine($"Server version {last.Version}");
-        foreach (string warning in await FindWarningsAsync(client, last, settings.Endpoints[0], invocation.Interrupted))
+        foreach (string warning in SnapshotWarnings.Of(last))
             invocation.Terminal.Error.WriteLine($"warning: {warning}");
+    }
+
+    private static async Task<CurrentMember.Finding> TakeNamedMemberAsync(Invocation invocation)
+    {
+        ClientSettings settings = ClientSettings.From(invocation);
+        // A member adds the others to its etcdctl.env, after itself.
+        if (settings.Endpoints.Count > 1 && InviteCommands.IsManaged(invocation))
+            settings = settings with { Endpoints = [settings.Endpoints[0]] };
+        if (settings.Endpoints.Count != 1)
+        {
+            throw new ExitException(ExitCode.Interrupted,
+                $"snapshot must be requested to one selected node, not multiple [{string.Join(' ', settings.Endpoints)}]");
+        }
+        EtcdClient client = await settings.ConnectAsync(invocation.Terminal, invocation.Interrupted);
+        return new CurrentMember.Finding(settings.Endpoints[0], CurrentMember.State.Unconfirmed) { Client = client };
+    }
+
+    private static void RequireCurrent(CurrentMember.Finding source, string path, Terminal terminal)
+    {
+        switch (source.State)
+        {
+            case CurrentMember.State.Unusable:
+                throw new ExitException(ExitCode.Interrupted, source.Problem);
+            case CurrentMember.State.Unconfirmed:
+                throw new ExitException(
+                    ExitCode.Interrupted,
+                    $"nothing was saved, because no endpoint is known to have all writes: {source.Problem}. Name other members in "
+                    + $"--endpoints. To save a member that has lost the quorum, with the writes that it has, add --{AllowStale}");
+            // Standard output may be redirected to a backup.
+            case CurrentMember.State.Suspect when File.Exists(path) || SnapshotTarget.IsStandardOutput(path):
+                throw new ExitException(
+                    ExitCode.Interrupted,
+                    $"nothing was saved, because this data must not replace a backup: {source.Problem}. "
+                    + $"Name a file that does not exist, or add --{AllowStale}");
+            case CurrentMember.State.Suspect:
+                terminal.Error.WriteLine($"warning: {source.Problem}");
+                break;
+        }
     }
 
     /// <returns>The last response.</returns>
@@ -151,24 +185,5 @@ internal static class SnapshotCommands
                 yield return pieces.Current;
             yield break;
         }
-    }
-
-    /// <summary>A member in Go sends no warnings, but its status tells whether it has a leader.</summary>
-    private static async Task<List<string>> FindWarningsAsync(
-        EtcdClient client, SnapshotResponse last, string endpoint, CancellationToken cancellationToken)
-    {
-        List<string> warnings = SnapshotWarnings.Of(last);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(s_timeForStatus);
-        try
-        {
-            if (warnings.Count == 0 && await client.Maintenance.StatusAsync(endpoint, limit.Token) is { Leader: 0 })
-                warnings.Add("this member has no leader, so the snapshot may lack all writes since it lost its leader");
-        }
-        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
-        {
-            // The snapshot is saved all the same.
-        }
-        return warnings;
     }
 }

@@ -228,9 +228,9 @@ public class LiveTests(RealEtcdFixture fixture)
     }
 
     [Fact]
-    public async Task Snapshot_SeveralEndpoints_AreRefused()
+    public async Task Snapshot_OfOneMemberWithSeveralEndpoints_IsRefused()
     {
-        ToolResult result = await Tool.RunAsync("snapshot", "save", "x", "--endpoints", "a:1,b:2");
+        ToolResult result = await Tool.RunAsync("snapshot", "save", "x", "--allow-stale", "--endpoints", "a:1,b:2");
 
         Assert.Equal((5, "Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]\n"), (result.Code, result.Complaint));
     }

@@ -10,8 +10,8 @@ fail() { echo "$1: $(tail -n 1 out)"; exit 1; }
 as() { (. "$1/etcdctl.env"; etcdctl "${@:2}" 2>&1); }
 serves() {
   etcd --config-file "$1/etcd.yaml" 2>out & member=$!
-  for _ in $(seq 30); do as "$1" get /app/color >/dev/null && break; sleep 0.3; done
-  [ "$(as "$1" get /app/color --print-value-only)" = "$2" ] || fail "$1 lacks its value"
+  for _ in $(seq 30); do as "$1" get /app/color --consistency=s >/dev/null && break; sleep 0.3; done
+  [ "$(as "$1" get /app/color --consistency=s --print-value-only)" = "$2" ] || fail "$1 lacks its value"
 }
 stop() { kill $member; wait $member; member=; }
 

@@ -6,7 +6,7 @@ using Etcd.Server;
 namespace Etcd.Api;
 
 /// <summary>Ends the streams whose clients want a leader (metadata <c>hasleader</c>) when there has been none for a while, so
-/// that they try another member.</summary>
+/// that they try another member. In a fenced cluster it ends the watches, whose silence would mean that nothing has changed.</summary>
 public sealed class LeaderWatchdog(IMember member, Func<IEnumerable<ServerCall>> streams, TimeSpan electionTimeout, TimeProvider clock)
 {
     /// <summary>One missed election timeout is ordinary: leaders change.</summary>
@@ -27,6 +27,11 @@ public sealed class LeaderWatchdog(IMember member, Func<IEnumerable<ServerCall>>
     /// <summary>One election timeout has passed.</summary>
     internal void Tick()
     {
+        if (member.IsFenced)
+        {
+            foreach (ServerCall stream in streams().Where(FencedRoutes.IsAboutData))
+                stream.Abort(EtcdError.Fenced);
+        }
         _ticksWithoutLeader = member.LeaderId == 0 ? _ticksWithoutLeader + 1 : 0;
         if (_ticksWithoutLeader < PatienceTicks)
             return;

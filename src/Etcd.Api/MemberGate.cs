@@ -39,6 +39,8 @@ internal sealed class MemberGate(IMember member, ApiMetrics metrics, IEnumerable
             return IsServedEarly(call, readiness) ? GrpcStatus.Ok : EtcdError.NotReady;
         if (member.Cluster.Current.Version is null)
             return EtcdError.NotCapable;
+        if (member.IsFenced && FencedRoutes.Rejects(RouteOf(call), call))
+            return EtcdError.Fenced;
         bool isLearner = member.Cluster.Current.Find(member.MemberId) is { IsLearner: true };
         FailPoint.Reach("afterIsMemberExist");
         if (isLearner && !(RouteOf(call).OnLearners && AcceptsOldData(call))

@@ -142,6 +142,20 @@ public sealed class GateTests(GateTests.RealRoutes routes) : IClassFixture<GateT
         Assert.Null(content.Aborted);
     }
 
+    [Fact]
+    public async Task Watchdog_Fence_EndsTheWatches()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        var watch = new GateCall(WatchPath, MethodKind.BidiStreaming);
+        var snapshot = new GateCall("/etcdserverpb.Maintenance/Snapshot", MethodKind.ServerStreaming);
+        await FencedReadTests.FenceAsync(server);
+
+        new LeaderWatchdog(server.Member, () => [watch, snapshot], TimeSpan.FromSeconds(1), TimeProvider.System).Tick();
+
+        Assert.Equal(EtcdError.Fenced, watch.Aborted);
+        Assert.Null(snapshot.Aborted);
+    }
+
     private GrpcStatus Enter(ScriptedMember member, GateCall call) =>
         new MemberGate(member, new ApiMetrics(_registry), routes.All).Enter(call);
 

@@ -12,7 +12,7 @@ internal sealed class MemberProbe(IMember member, ServiceHealth health)
 {
     private static readonly byte[] s_request = new RangeRequest { Key = ByteString.CopyFrom(0), KeysOnly = true, Limit = 1 }.ToByteArray();
 
-    /// <param name="isSerializable">False: needs a member that serves clients, a disk that responds and a quorum.</param>
+    /// <param name="isSerializable">False: needs a member that serves clients, a disk that responds, a quorum and no fence.</param>
     /// <exception cref="EtcdException">The read was refused or timed out.</exception>
     public async ValueTask ReadAsync(bool isSerializable, CancellationToken cancellationToken)
     {
@@ -24,6 +24,8 @@ internal sealed class MemberProbe(IMember member, ServiceHealth health)
                 throw new EtcdException(EtcdError.NotReady with { Message = ReadinessText.Of(member) });
             await member.WaitForProgressAsync(cancellationToken);
             await member.ReadBarrierAsync(cancellationToken);
+            if (member.IsFenced)
+                throw new EtcdException(EtcdError.Fenced);
         }
         EtcdError? refusal = member.Kv.Range(s_request, out RangeReply? reply);
         reply?.Dispose();

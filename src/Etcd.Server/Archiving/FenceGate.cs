@@ -45,7 +45,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
 
     /// <summary>Null unless the cluster is fenced.</summary>
     public ArchiveProblem? Problem => !IsClosed ? null : new(
-        "a restore or recovery with --fence has fenced this cluster and replaced it" + (_successor is { } name ? $" with {name}" : ""),
+        "a restore or recovery has fenced this cluster and replaced it" + (_successor is { } name ? $" with {name}" : ""),
         Fix);
 
     private IEnumerable<string> Unrecorded => InForce.Where(id => !auth.Current.Roles.ContainsKey(_roles.Fenced(id)));
@@ -60,11 +60,11 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
         }
     }
 
-    /// <summary>Whether the fence stops a request. Logins, reads, alarms and the server's own upkeep of certificates go on, because the
-    /// operator needs them to rescue data.</summary>
+    /// <summary>Whether the fence stops a request. Logins, reads of users, alarms and the server's own upkeep of certificates go on,
+    /// because the operator needs them to rescue data.</summary>
     public bool Rejects(RequestKind kind, Identity identity) => IsClosed && kind switch
     {
-        RequestKind.Range or RequestKind.Alarm or RequestKind.Authenticate or RequestKind.AuthStatus => false,
+        RequestKind.Alarm or RequestKind.Authenticate or RequestKind.AuthStatus => false,
         RequestKind.AuthUserGet or RequestKind.AuthUserList or RequestKind.AuthRoleGet or RequestKind.AuthRoleList => false,
         >= RequestKind.AuthEnable => identity != Identity.Server,
         _ => true,

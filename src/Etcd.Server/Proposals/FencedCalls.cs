@@ -25,7 +25,7 @@ internal sealed class FencedCalls(FenceGate fence, Proposer proposer, MvccStore 
 
     /// <inheritdoc cref="IMember.ProposeV2Async"/>
     public ValueTask<V2Result> ProposeV2Async(Request request, IRequestSource? source, CancellationToken cancellationToken) =>
-        FindRejection(request.Method == "QGET" ? RequestKind.Range : RequestKind.Put) is { } fenced
+        FindRejection(RequestKind.Put) is { } fenced
             ? ValueTask.FromException<V2Result>(fenced)
             : v2.ProposeAsync(request, source, cancellationToken);
 

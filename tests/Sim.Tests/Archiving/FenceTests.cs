@@ -20,7 +20,7 @@ public sealed class FenceTests
     private bool IsFenced => Only.Running!.Health.Run().Single(static result => result.Check == "archive-fence").Level == HealthLevel.Error;
 
     [Fact]
-    public void Fence_StopsChangesAndRenewals_AndLeavesReads()
+    public void Fence_StopsChangesRenewalsAndQuorumReads()
     {
         Fence("f1");
         RequestKind[] changes =
@@ -33,7 +33,7 @@ public sealed class FenceTests
         AssertRejected(() => _cluster.Call(Only, static member => member.RenewLeaseAsync(1, default).AsTask()));
         AssertRejected(() => ProposeV2("PUT"));
         Assert.All([RequestKind.Alarm, RequestKind.AuthRoleList, RequestKind.AuthStatus], kind => Assert.Null(Propose(kind)));
-        ProposeV2("QGET");
+        AssertRejected(() => ProposeV2("QGET"));
 
         static void AssertRejected(Action call) => Assert.Equal(EtcdError.Fenced, Assert.Throws<EtcdException>(call).Error);
     }

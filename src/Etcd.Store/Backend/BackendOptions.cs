@@ -9,7 +9,10 @@ public sealed record BackendOptions
 
     private const int DefaultBatchLimit = 10_000;
 
-    private static readonly TimeSpan s_defaultInterval = TimeSpan.FromMilliseconds(100), s_quietInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_defaultInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>With the time that the commit takes, the file is at most 1 s behind the log.</summary>
+    private static readonly TimeSpan s_quietInterval = TimeSpan.FromMilliseconds(900);
 
     private TimeSpan _givenInterval;
 

@@ -7,7 +7,7 @@ namespace Etcd.Store.Tests.Backend;
 
 public sealed class CommitLoopTests : IDisposable
 {
-    private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(100), s_quiet = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(100), s_quiet = TimeSpan.FromMilliseconds(900);
 
     private readonly ManualTimerClock _timer = new();
     private readonly ManualLoop _loop = new();
@@ -34,9 +34,9 @@ public sealed class CommitLoopTests : IDisposable
     }
 
     [Theory]
-    [InlineData(999, 100, 5000)]
+    [InlineData(999, 100, 900)]
     [InlineData(1000, 100, 100)]
-    [InlineData(1, 500_000, 5000)]
+    [InlineData(1, 500_000, 900)]
     [InlineData(2, 500_000, 100)]
     public void Timer_BatchOfKeys_IsLongOnlyWhileTheBatchIsSmall(int records, int bytes, int milliseconds)
     {
@@ -70,7 +70,7 @@ public sealed class CommitLoopTests : IDisposable
     [Theory]
     [InlineData(100, 24, 100)]
     [InlineData(60_000, 24, 60_000)]
-    [InlineData(0, 24, 5000)]
+    [InlineData(0, 24, 900)]
     [InlineData(0, 4, 100)]
     public void Timer_GivenIntervalOrLittleRoomInTheQuota_IsNotTheQuietOne(int givenMilliseconds, int quotaMegabytes, int milliseconds)
     {

@@ -31,7 +31,7 @@ internal static class MemberFlags
         Long("quota-backend-bytes", Member, 0, "Raise alarms when backend size exceeds the given quota (0 defaults to low space quota).", static (o, v) => o.Member.Backend.QuotaBackendBytes = v),
         Duration(
             "backend-batch-interval", Member, "100ms",
-            "Maximum time before commit the backend transaction. Without this flag, a small batch of keys and leases waits up to 5s.",
+            "Maximum time before commit the backend transaction. Without this flag, a small batch of keys and leases waits up to 1s.",
             static (o, v) => o.Member.Backend.BatchInterval = v) with { Since = "3.4" },
         Integer("backend-batch-limit", Member, 0, "Maximum operations before commit the backend transaction (0 is 10000).", static (o, v) => o.Member.Backend.BatchLimit = v) with { Since = "3.4" },
         OneOf("backend-bbolt-freelist-type", Member, ["map", "array"], "How the database keeps track of free pages.", Nowhere) with

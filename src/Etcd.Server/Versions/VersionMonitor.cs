@@ -21,6 +21,10 @@ internal sealed class VersionMonitor(
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromMilliseconds(100);
     private const int FirstAttempts = 10;
 
+    /// <summary>The version of the cluster whose snapshot this one was restored from, if this one had none at the start.</summary>
+    private readonly ClusterVersion? _inherited = options.HoldClusterVersion && cluster.Current.Version is null
+        && cluster.ReadStoredVersion() is { } stored && stored > Provisional ? stored : null;
+
     private volatile StrongBox<ClusterVersion>? _beforeDowngrade;
     private bool _hasWarnedOfCap;
 
@@ -63,6 +67,8 @@ internal sealed class VersionMonitor(
         ClusterVersion? lowest = found.IsComplete ? found.Lowest : null;
         if (lowest > options.MaxClusterVersion)
             lowest = options.MaxClusterVersion;
+        if (lowest > _inherited && !(cluster.Current.Version > Provisional))
+            lowest = _inherited;
         if (cluster.Current.Version is not { } current)
             return lowest ?? Provisional;
         if (lowest is not { } possible || possible <= current)

@@ -50,6 +50,9 @@ public sealed class Cluster
     public static MembershipSource ChooseSource(IBackend backend) =>
         StorageVersion.Read(backend).Length > 0 ? MembershipSource.Database : MembershipSource.V2Store;
 
+    /// <summary>The database's version. In a restored snapshot it is the old cluster's, while <see cref="Current"/> has none.</summary>
+    public ClusterVersion? ReadStoredVersion() => MembershipBuckets.LoadVersion(_backend);
+
     /// <summary>Loads the state before the log is replayed; the v2 store was recovered already.</summary>
     /// <exception cref="CorruptException">A record cannot be read.</exception>
     public void Load(MembershipSource source)

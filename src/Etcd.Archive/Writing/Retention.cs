@@ -15,6 +15,10 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
     /// <summary>Another cluster may be running, so only this timeline's own objects are deleted.</summary>
     public bool SparesOthers { get; init; }
 
+    /// <summary>Whether a run may find something to delete. It makes no request.</summary>
+    /// <param name="done">What the last run returned.</param>
+    public bool IsDue(string? done) => OldestNeeded is { } oldest && oldest.Name != done;
+
     /// <summary>The newest base that is older than the period, if any: the first moment of the period is replayed from it.</summary>
     /// <remarks>Of two bases that overlapped, the later name may have the earlier anchor. Both then stay, because
     /// <see cref="ArchiveCheck"/> takes a missing base for damage if its name is above the oldest one's.</remarks>
@@ -77,6 +81,7 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         await DeleteInAsync(_store, earlier.Names.Proofs, Below(long.MaxValue), cancellationToken);
         await DeleteInAsync(_store, earlier.Names.Setups, Below(long.MaxValue), cancellationToken);
         await DeleteInAsync(_store, earlier.Names.Timeline, ObjectNames.IsReservation, cancellationToken);
+        await DeleteInAsync(_store, earlier.Names.Timeline, RetentionNote.IsNote, cancellationToken);
         await DeleteSegmentsAsync(earlier, end.NextSequence, cancellationToken);
     }
 

@@ -26,7 +26,7 @@ internal static class ArchiveCheck
         if (GroupBy(archiving, RetentionOf) is [var odd, var usual, ..])
         {
             yield return About(odd, $"{Names(odd)} and {Names(usual)} differ in --archive-retention, "
-                + "and whichever writes the archive deletes by its own; give all members the same");
+                + "and the longest one counts; give all members the same");
         }
         if (facts.Answering.Where(static member => member.ReportsHealth).Except(archiving).ToArray() is [_, ..] without)
         {

@@ -25,10 +25,12 @@ internal sealed class ArchiveUpkeep(
     private readonly JobHealth _pruning = new("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
     private readonly JobHealth _proving = new("run the archive's proof", TimeSpan.FromHours(1), clock, log);
     private readonly JobHealth _settingUp = new("archive the CAs and settings", TimeSpan.FromSeconds(5), clock, log);
+    private readonly JobHealth _noting = new("note the retention in the archive", TimeSpan.FromSeconds(5), clock, log);
+    private TimelineName? _notedIn;
     private int _proofs;
     private string? _prunedUpTo;
 
-    public JobHealth[] Jobs => [_reading, _checking, _basing, _pruning, _proving, _settingUp];
+    public JobHealth[] Jobs => [_reading, _checking, _basing, _pruning, _proving, _settingUp, _noting];
 
     // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
     public async Task KeepBasesAsync()
@@ -47,6 +49,8 @@ internal sealed class ArchiveUpkeep(
                 continue;
             if (!await _reading.TryAsync(() => survey.ReadAsync(head.Header, stopping), stopping))
                 continue;
+            if (_notedIn != head.Header.Timeline && !_noting.IsResting)
+                await _noting.TryAsync(() => NoteRetentionAsync(head.Header.Timeline), stopping);
             // This is a job of its own, so that an earlier timeline that cannot be read stops no base.
             if (!_checking.IsResting)
                 await _checking.TryAsync(() => survey.CheckHistoryAsync(head.Header, stopping), stopping);
@@ -132,8 +136,28 @@ internal sealed class ArchiveUpkeep(
         }
         else if (!_pruning.IsResting)
         {
-            var retention = new Retention(timeline, options.Archive.Retention) { SparesOthers = !forks.IsQuiet };
-            await _pruning.TryAsync(async () => _prunedUpTo = await retention.RunAsync(_prunedUpTo, stopping), stopping);
+            await _pruning.TryAsync(() => DeleteExpiredAsync(timeline), stopping);
+        }
+    }
+
+    private async Task NoteRetentionAsync(TimelineName timeline)
+    {
+        await RetentionNote.Of(source.MemberId, options.Archive.Retention)
+            .WriteAsync(options.Archive.Store!, new ObjectNames(timeline.Number), stopping);
+        _notedIn = timeline;
+    }
+
+    /// <summary>Any member may become the writer, so it deletes only what no member is set to keep.</summary>
+    private async Task DeleteExpiredAsync(Timeline timeline)
+    {
+        if (!new Retention(timeline, options.Archive.Retention).IsDue(_prunedUpTo))
+            return;
+        IEnumerable<ulong> others =
+            source.Rooms.Cluster.Current.Members.Select(static member => member.Id).Where(id => id != source.MemberId);
+        if (await RetentionNote.FindLongestAsync(timeline.Reader.Store, timeline.Reader.Names, others, options.Archive.Retention, stopping)
+            is { } period)
+        {
+            _prunedUpTo = await new Retention(timeline, period) { SparesOthers = !forks.IsQuiet }.RunAsync(_prunedUpTo, stopping);
         }
     }
 }

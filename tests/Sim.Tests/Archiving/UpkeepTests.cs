@@ -27,6 +27,26 @@ public sealed class UpkeepTests
         int CountIn(string folder) => cluster.Bucket.Objects.Names.Count(name => name.Contains(folder, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3600)]
+    public void Retention_OfAnotherMemberIsLonger_DecidesForTheWriter(int longerSeconds)
+    {
+        var cluster = new ArchivingCluster(3, (number, options) => options with
+        {
+            Archive = options.Archive with
+            {
+                Retention = TimeSpan.FromSeconds(number == 2 ? longerSeconds : 20),
+                BaseInterval = TimeSpan.FromSeconds(10),
+            },
+        });
+        cluster.Members[2].Kill();
+
+        cluster.Write(60);
+
+        Assert.Equal(2, cluster.Restore(new RecoveryTarget { Revision = 2 }));
+    }
+
     [Fact]
     public void ClockJumpsAYearAhead_NothingIsDeleted()
     {

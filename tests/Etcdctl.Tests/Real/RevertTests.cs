@@ -1,9 +1,11 @@
 using Etcd.Client;
 using Etcd.Protocol.Auth;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
+using Etcdctl.Commands.Archive;
 using Google.Protobuf;
 
 namespace Etcdctl.Tests.Real;
@@ -146,6 +148,18 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
 
         await Kv.CompactAsync(revision, isPhysical: false, Token);
         Assert.Contains("of --unchanged-since has been compacted", (await ApplyAsync(shown)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Comparison_ItsRevisionIsCompactedMeanwhile_Stops()
+    {
+        long seen = (await Kv.PutAsync("/overtaken/a", "1", Token)).Header.Revision;
+        await Kv.CompactAsync((await Kv.PutAsync("/overtaken/a", "2", Token)).Header.Revision, isPhysical: false, Token);
+        var difference = new Difference(Kv, KeyRange.Prefix("/overtaken/"), seen, followsCompaction: false);
+
+        var failure = await Assert.ThrowsAsync<EtcdClientException>(() => difference.FindAsync([], Token).ToListAsync(Token).AsTask());
+
+        Assert.True(failure.Is(EtcdError.Compacted));
     }
 
     [Fact]

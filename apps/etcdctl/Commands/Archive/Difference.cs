@@ -17,8 +17,8 @@ internal sealed record KeyDifference(ByteString Key, KeyValue? Past, long SeenRe
 
 /// <summary>Compares a range of the past with the cluster, holding one chunk of each at a time.</summary>
 /// <param name="revision">The cluster is read at this revision.</param>
-/// <param name="compacted">Called if a compaction overtakes that revision; the rest is then read at the newest.</param>
-internal sealed class Difference(KvClient kv, KeyRange range, long revision, Action compacted)
+/// <param name="followsCompaction">If a compaction overtakes that revision, the rest is read at the newest. Otherwise that fails.</param>
+internal sealed class Difference(KvClient kv, KeyRange range, long revision, bool followsCompaction)
 {
     private const int MostKeysPerPage = 2048, PageBytes = 2 << 20;
 
@@ -78,10 +78,9 @@ internal sealed class Difference(KvClient kv, KeyRange range, long revision, Act
         {
             return await kv.RangeAsync(new RangeRequest(request) { Revision = _revision }, cancellationToken);
         }
-        catch (EtcdClientException problem) when (problem.Is(EtcdError.Compacted))
+        catch (EtcdClientException problem) when (followsCompaction && problem.Is(EtcdError.Compacted))
         {
             _revision = 0;
-            compacted();
             return await kv.RangeAsync(request, cancellationToken);
         }
     }

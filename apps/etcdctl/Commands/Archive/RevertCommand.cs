@@ -98,6 +98,14 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             if (_isApplied)
                 await ReportLaterChangesAsync(past, seen, report);
         }
+        catch (EtcdClientException problem) when (problem.Is(EtcdError.Compacted))
+        {
+            // Going on would bring back the keys that were deleted on purpose after that revision.
+            throw new ArchiveException(
+                ArchiveError.Rejected,
+                $"revision {seen} was compacted meanwhile, so later changes of the other keys are unknown; stopped after {report.Summary}",
+                $"run the command without --{Yes} and --{Since}: it shows the present difference, and prints a new command", problem);
+        }
         catch (Exception problem) when (_isApplied && problem is EtcdClientException or OperationCanceledException)
         {
             archive.Progress.Warn($"stopped after {report.Summary}; run the same command again for the rest");
@@ -178,8 +186,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
 
     private async Task RevertAsync(ReplayedState past, long seen, RevertReport report)
     {
-        var difference = new Difference(client.Kv, range, seen, () => archive.Progress.Warn(
-            $"revision {seen} was compacted meanwhile; from here on, keys that were deleted after it come back, too"));
+        var difference = new Difference(client.Kv, range, seen, followsCompaction: false);
         var leases = new PastLeases(client.Lease, past.Leases);
         var writer = new RevertWriter(client.Kv, report);
         archive.Progress.Show(() => $"compared {difference.Compared} keys: {report.Summary}");
@@ -210,7 +217,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         long newest = (await AskAsync(since: null)).Revision;
         if (newest == seen)
             return;
-        var difference = new Difference(client.Kv, range, newest, compacted: static () => { });
+        var difference = new Difference(client.Kv, range, newest, followsCompaction: true);
         archive.Progress.Show(() => $"compared {difference.Compared} keys again, for later changes");
         await foreach (KeyDifference each in difference.FindAsync(PastKeys.Read(past.Kv, range), _interrupted))
         {

@@ -4,7 +4,7 @@ using Etcd.Foundation.Platform;
 
 namespace Etcd.Offline;
 
-/// <summary>A snapshot as <c>etcdctl snapshot save</c> leaves it, in a file or a pipe, perhaps compressed with gzip.
+/// <summary>A snapshot as <c>etcdctl snapshot save</c> leaves it, in a file or a pipe, perhaps compressed with gzip or zip.
 /// It is read once.</summary>
 public sealed class SnapshotFile : IDisposable
 {
@@ -13,40 +13,44 @@ public sealed class SnapshotFile : IDisposable
 
     private const int ChunkBytes = 1024 * 1024;
 
-    // A database begins with zeros.
-    private static readonly (byte[] Magic, string Tool)[] s_otherFormats =
-        [([0x28, 0xb5], "zstd"), ([0xfd, 0x37], "xz"), ([0x42, 0x5a], "bzip2")];
-
     private readonly string _path;
     private readonly IDisposable? _source;
     private readonly Reader _reader;
-    private readonly Stream _content;
+    private Stream? _unpacked;
+    private ZipArchive? _zip;
 
-    private SnapshotFile(string path, Reader reader, IDisposable? source)
-    {
-        (_path, _reader, _source) = (path, reader, source);
-        byte[] magic = reader.Peek();
-        if (Array.Find(s_otherFormats, format => magic.AsSpan().SequenceEqual(format.Magic)).Tool is { } tool)
-        {
-            source?.Dispose();
-            throw new OfflineException($"read {path}: it is compressed with {tool}",
-                $"pipe it in, and give - as its name: {tool} -dc {path} | etcdutl …");
-        }
-        _content = magic is [0x1f, 0x8b] ? new GZipStream(reader, CompressionMode.Decompress) : reader;
-        IsPlain = source is IFile && _content == reader;
-    }
+    private SnapshotFile(string path, Reader reader, IDisposable? source) => (_path, _reader, _source) = (path, reader, source);
 
     private delegate int ReadNext(Span<byte> buffer, long position);
 
     /// <summary>It is a regular file and not compressed, so it can be opened as a database where it is.</summary>
-    public bool IsPlain { get; }
+    public bool IsPlain => _source is IFile && _unpacked is null;
 
     /// <summary>What is known of its length before it is read.</summary>
     public long LeastBytes => IsPlain ? ((IFile)_source!).Length : 0;
 
+    private Reader Content { get => field ?? _reader; set; }
+
     /// <param name="standardInput">Read if the path is <see cref="Standard"/>.</param>
     /// <exception cref="OfflineException">There is no such file, or it has a format that cannot be read.</exception>
     public static SnapshotFile Open(IFileSystem files, string path, Stream? standardInput = null)
+    {
+        SnapshotFile snapshot = OpenSource(files, path, standardInput);
+        try
+        {
+            snapshot.Unpack();
+            return snapshot;
+        }
+        catch (Exception failure)
+        {
+            snapshot.Dispose();
+            if (failure is InvalidDataException damage)
+                throw snapshot.Damaged(damage);
+            throw;
+        }
+    }
+
+    private static SnapshotFile OpenSource(IFileSystem files, string path, Stream? standardInput)
     {
         if (standardInput is not null && path == Standard && !files.FileExists(path))
             return new SnapshotFile(path, new Reader((buffer, _) => standardInput.Read(buffer)), source: null);
@@ -80,7 +84,7 @@ public sealed class SnapshotFile : IDisposable
         byte[] chunk = new byte[ChunkBytes];
         try
         {
-            for (int read; (read = Fill(chunk)) > 0;)
+            for (int read; (read = Fill(Content, chunk)) > 0;)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 take(checksum.Length, chunk.AsSpan(0, read));
@@ -89,25 +93,63 @@ public sealed class SnapshotFile : IDisposable
         }
         catch (InvalidDataException damage)
         {
-            throw new OfflineException($"read {_path}: gzip: invalid data",
-                "the file is damaged: copy it again, or use another snapshot", damage);
+            throw Damaged(damage);
         }
         return checksum;
     }
 
     public void Dispose()
     {
-        _content.Dispose();
+        _unpacked?.Dispose();
+        _zip?.Dispose();
         _source?.Dispose();
     }
 
+    private void Unpack()
+    {
+        byte[] start = _reader.Peek();
+        // The directory of a zip archive is at its end, so a pipe cannot be read.
+        _unpacked = PackedFormats.IsGzip(start) ? new GZipStream(_reader, CompressionMode.Decompress)
+            : PackedFormats.IsZip(start) && _source is IFile ? OpenZip()
+            : null;
+        if (_unpacked is { } unpacked)
+            start = (Content = new Reader((buffer, _) => Fill(unpacked, buffer))).Peek();
+        if (PackedFormats.Find(start) is not var (what, command))
+            return;
+        throw _unpacked is null
+            ? new OfflineException($"read {_path}: it is {what}", $"pipe it in, and give - as its name: {command} {_path} | etcdutl …")
+            : new OfflineException($"read {_path}: its compressed content is {what}", "unpack the snapshot first, and name that file");
+    }
+
+    private Stream OpenZip()
+    {
+        try
+        {
+            _zip = ZipFile.OpenRead(_path);
+            ZipArchiveEntry[] entries = [.. _zip.Entries.Where(static entry => entry.Name.Length > 0)];
+            return entries is [{ IsEncrypted: false } only] ? only.Open() : throw new OfflineException(
+                $"read {_path}: it is a zip archive {(entries.Length == 1 ? "with a password" : $"of {entries.Length} files")}",
+                "unpack the snapshot first, and name that file");
+        }
+        catch (InvalidDataException unreadable)
+        {
+            throw new OfflineException(
+                $"read {_path}: it is a zip archive that cannot be read: {unreadable.Message}",
+                "if `unzip` cannot unpack it either, copy it again, or use another snapshot", unreadable);
+        }
+    }
+
+    private OfflineException Damaged(InvalidDataException damage) => new(
+        $"read {_path}: {(_zip is null ? "gzip" : "zip")}: invalid data", "the file is damaged: copy it again, or use another snapshot",
+        damage);
+
     /// <returns>Less than the buffer's length only at the end.</returns>
-    private int Fill(Span<byte> buffer)
+    private int Fill(Stream content, Span<byte> buffer)
     {
         int filled = 0;
         try
         {
-            for (int read; filled < buffer.Length && (read = _content.Read(buffer[filled..])) > 0;)
+            for (int read; filled < buffer.Length && (read = content.Read(buffer[filled..])) > 0;)
                 filled += read;
         }
         catch (InvalidDataException) when (_reader.HasEnded)
@@ -126,10 +168,10 @@ public sealed class SnapshotFile : IDisposable
 
         public bool HasEnded { get; private set; }
 
-        /// <summary>The first two bytes; the next reads return them again.</summary>
+        /// <summary>The first bytes; the next reads return them again.</summary>
         public byte[] Peek()
         {
-            byte[] first = new byte[2];
+            byte[] first = new byte[PackedFormats.StartBytes];
             _peeked = first.AsMemory(0, ReadAtLeast(first, first.Length, throwOnEndOfStream: false));
             return first;
         }

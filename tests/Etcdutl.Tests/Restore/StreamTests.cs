@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using System.IO.Compression;
 using System.IO.Pipes;
 using Etcd.TestKit;
@@ -54,6 +55,43 @@ public sealed class StreamTests : IDisposable
         Assert.False(Directory.Exists(_folder.Combine("data")));
     }
 
+    [Fact]
+    public async Task ZipOfOneFile_IsRead()
+    {
+        byte[] zip = Zip("etcd-snapshot");
+
+        Assert.Equal(await Tool.RunAsync("snapshot", "status", _plain), await RunAsync("file", zip, "snapshot", "status"));
+        (await RunAsync("file", zip, "snapshot", "restore", "--data-dir", _folder.Combine("data"))).Succeeded();
+    }
+
+    [Theory]
+    [InlineData("two files", "file", "a zip archive of 2 files")]
+    [InlineData("cut off", "file", "a zip archive that cannot be read")]
+    [InlineData("zip", "-", "it is a zip archive")]
+    [InlineData("tar", "file", "it is a tar archive")]
+    [InlineData("tar.gz", "file", "its compressed content is a tar archive")]
+    [InlineData("lz4", "file", "compressed with lz4")]
+    public async Task PackedFileThatIsNotRead_IsCalledWhatItIs(string kind, string way, string complaint)
+    {
+        using var tar = new MemoryStream();
+        using (var writer = new TarWriter(tar, leaveOpen: true))
+            writer.WriteEntry(_plain, "snapshot.db");
+        byte[] bytes = kind switch
+        {
+            "two files" => Zip("one", "two"),
+            "cut off" => Zip("one")[..1000],
+            "zip" => Zip("one"),
+            "tar" => tar.ToArray(),
+            "tar.gz" => Compress(tar.ToArray()),
+            _ => [0x04, 0x22, 0x4d, 0x18],
+        };
+
+        ToolResult result = await RunAsync(way, bytes, "snapshot", "restore", "--data-dir", _folder.Combine("data"));
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(complaint, result.Error, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private static byte[] Compress(byte[] bytes)
@@ -62,6 +100,14 @@ public sealed class StreamTests : IDisposable
         using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))
             gzip.Write(bytes);
         return compressed.ToArray();
+    }
+
+    private byte[] Zip(params string[] names)
+    {
+        using var bytes = new MemoryStream();
+        using (var zip = new ZipArchive(bytes, ZipArchiveMode.Create))
+            Array.ForEach(names, name => zip.CreateEntryFromFile(_plain, name));
+        return bytes.ToArray();
     }
 
     private async Task<ToolResult> RunAsync(string way, byte[] bytes, params string[] command)

@@ -2,7 +2,11 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
+using Etcd.Encryption;
 using Etcd.Offline;
+using Etcd.Store.AtRest;
+using Etcd.Store.Backend;
+using Etcd.Store.V2;
 using Etcdutl.Archive;
 
 namespace Etcdutl;
@@ -43,9 +47,11 @@ internal sealed class SnapshotExport : IDisposable
     }
 
     /// <param name="content">Ends the line that reports the snapshot.</param>
-    public void Finish(ProgressLine progress, string content)
+    /// <param name="key">The database's; null if it is plain.</param>
+    public void Finish(ProgressLine progress, string content, V2Store? v2, DataKey? key)
     {
-        Copy(progress);
+        ulong index = StoredPosition.Read(Invocation.Files, Scratch.Database).Index;
+        Copy(progress, v2 is { HasUserData: true } ? new V2Appendix(v2.Capture(), index, key) : null);
         SnapshotChecksum written = _target.Flush(_run.Interrupted);
         if (!written.IsPresent || written.FindMismatch() is not null)
             throw new OfflineException($"{_target.PartPath} does not read back as it was written", "check the disk, or choose another");
@@ -63,10 +69,10 @@ internal sealed class SnapshotExport : IDisposable
     }
 
     /// <summary>Not the file as it is: its free pages hold values that were compacted.</summary>
-    private void Copy(ProgressLine progress)
+    private void Copy(ProgressLine progress, V2Appendix? v2)
     {
         using BoltDatabase database = BoltDatabase.Open(Invocation.Files, Scratch.Database, cancellation: _run.Interrupted);
-        _target.RequireRoom(database.SizeBytes);
+        _target.RequireRoom(database.SizeBytes + (v2?.Length ?? 0));
         using BoltSnapshot snapshot = database.BeginSnapshot();
         var hash = Digest.StartSha256();
         byte[] chunk = new byte[ChunkBytes];
@@ -77,6 +83,11 @@ internal sealed class SnapshotExport : IDisposable
             hash.Append(chunk.AsSpan(0, read));
             _target.Write(chunk.AsSpan(0, read));
             _run.Interrupted.ThrowIfCancellationRequested();
+        }
+        foreach (ReadOnlyMemory<byte> piece in v2?.Pieces() ?? [])
+        {
+            hash.Append(piece.Span);
+            _target.Write(piece.Span);
         }
         _target.Write(hash.Finish());
     }

@@ -129,15 +129,17 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
-    public async Task Snapshot_BesideV2Keys_Warns()
+    public async Task Snapshot_BesideV2Keys_HasThemBeforeItsSha256()
     {
         await using ApiServer server = await ApiServer.StartAsync();
-        Assert.Empty(await WarningsAsync());
-        await server.Member.ProposeV2Async(new Request { Method = "PUT", Path = "/1/k", Val = "v" }, CancellationToken.None);
-        Assert.Contains("v2 API", Assert.Single(await WarningsAsync()), StringComparison.Ordinal);
+        await server.Member.ProposeV2Async(new Request { Method = "PUT", Path = "/1/k", Val = "of-v2" }, CancellationToken.None);
 
-        async Task<List<string>> WarningsAsync() => Protocol.Wire.SnapshotWarnings.Of(
-            (await server.Client.ReadAllAsync<SnapshotResponse>(Maintenance + "Snapshot", new SnapshotRequest()))[^1]);
+        List<SnapshotResponse> parts = await server.Client.ReadAllAsync<SnapshotResponse>(Maintenance + "Snapshot", new SnapshotRequest());
+
+        byte[] content = [.. parts[..^1].SelectMany(part => part.Blob)];
+        Assert.Equal(SHA256.HashData(content), parts[^1].Blob.ToByteArray());
+        Assert.Equal((0, 0ul), (content.Length % 512, parts[^2].RemainingBytes));
+        Assert.NotEqual(-1, content.AsSpan().IndexOf("of-v2"u8));
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
 using Etcd.Restoring;
+using Etcd.Store.V2;
 
 namespace Etcdutl.Archive;
 
@@ -25,13 +27,12 @@ internal static class ExportCommand
         RecoveryPlan plan = await archive.PlanAsync(moment);
         using var export = new SnapshotExport(invocation, path);
         long revision;
-        bool hasV2Keys;
+        V2Store v2;
+        DataKey? key;
         using (ReplayedState state = await export.Scratch.ExplainAsync(archive.ReplayAsync(plan, export.Scratch.Database)))
-            (revision, hasV2Keys) = (state.Kv.CurrentRevision, state.V2.HasKeys);
-        export.Finish(archive.Progress, archive.Describe(plan, revision));
+            (revision, v2, key) = (state.Kv.CurrentRevision, state.V2, state.Key);
+        export.Finish(archive.Progress, archive.Describe(plan, revision), v2, key);
         invocation.Report(json => json.Member("changed", true).Member("path", path).Member("timeline", plan.Timeline.Name.Number)
             .Member("revision", revision));
-        if (hasV2Keys)
-            archive.Progress.Warn("the keys of the v2 API are left out, because a snapshot cannot hold them; `etcdutl restore` keeps them");
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Offline;
+using Etcd.Store.V2;
 using Etcdutl.Archive;
 
 namespace Etcdutl.Decrypt;
@@ -93,8 +94,9 @@ internal static class DecryptCommand
         }
         if (!DatabaseDecryption.Check(invocation.Databases, database, source, invocation.Keys))
             throw new OfflineException($"{source} is not encrypted", "use it as it is");
+        V2Store? v2 = SnapshotV2Keys.Take(Invocation.Files, database, invocation.Keys, source);
         DatabaseDecryption.Run(Invocation.Files, database, invocation.Keys, invocation.Log);
-        export.Finish(progress, "not encrypted");
+        export.Finish(progress, "not encrypted", v2, key: null);
         invocation.Report(json => json.Member("changed", true).Member("path", copy));
     }
 }

@@ -11,6 +11,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
@@ -165,44 +166,52 @@ internal sealed class MaintenanceService(
     {
         await ScanThreads.Enter(call.CancellationToken); // Opening waits for a commit.
         using BackendSnapshot snapshot = member.Backend.OpenSnapshot();
+        V2Appendix? v2 = member.V2.HasUserData ? new(member.V2.Capture(), snapshot.ConsistentIndex, snapshot.Key) : null;
         await Task.Yield();
-        List<string> warnings = FindSnapshotWarnings();
+        string? warning = FindSnapshotWarning();
         Digest sha = Digest.StartSha256();
-        byte[] chunk = new byte[SnapshotChunkBytes];
         string version = MemberVersions.Storage(member);
-        long remaining = snapshot.Length, began = clock.GetTimestamp();
-        log.Info("sending database snapshot to client", ("total-bytes", snapshot.Length), ("storage-version", version));
-        for (int read = snapshot.Read(chunk); read > 0; read = snapshot.Read(chunk))
+        long total = snapshot.Length + (v2?.Length ?? 0), remaining = total, began = clock.GetTimestamp();
+        log.Info("sending database snapshot to client", ("total-bytes", total), ("storage-version", version));
+        foreach (ReadOnlyMemory<byte> chunk in ChunksOf(snapshot, v2))
         {
-            sha.Append(chunk.AsSpan(0, read));
-            remaining -= read;
-            call.WriteMessage(new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = ByteString.CopyFrom(chunk, 0, read), Version = version });
+            sha.Append(chunk.Span);
+            remaining -= chunk.Length;
+            call.WriteMessage(
+                new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = ByteString.CopyFrom(chunk.Span), Version = version });
             await call.FlushAsync();
         }
         var last = new SnapshotResponse { Blob = ByteString.CopyFrom(sha.Finish()), Version = version };
-        foreach (string warning in warnings)
+        if (warning is not null)
         {
             log.Warn(warning);
             SnapshotWarnings.Add(last, warning);
         }
         call.WriteMessage(last);
-        log.Info("successfully sent database snapshot to client", ("total-bytes", snapshot.Length), ("took", clock.GetElapsedTime(began)));
+        log.Info("successfully sent database snapshot to client", ("total-bytes", total), ("took", clock.GetElapsedTime(began)));
         return GrpcStatus.Ok;
     }
 
-    private List<string> FindSnapshotWarnings()
+    private static IEnumerable<ReadOnlyMemory<byte>> ChunksOf(BackendSnapshot snapshot, V2Appendix? v2)
     {
-        List<string> warnings = [];
-        if (member.LeaderId == 0)
+        byte[] chunk = new byte[SnapshotChunkBytes];
+        for (int read; (read = snapshot.Read(chunk)) > 0;)
+            yield return chunk.AsMemory(0, read);
+        foreach (ReadOnlyMemory<byte> piece in v2?.Pieces() ?? [])
         {
-            string since = member.TimeWithoutLeader?.TotalSeconds is { } seconds
-                ? $"for {GoDuration.Format(TimeSpan.FromSeconds((long)seconds + 1))}, so the snapshot may lack the writes of that time"
-                : "since it started, so the snapshot may lack all writes since it last ran";
-            warnings.Add($"this member has had no leader {since}; if another member has a leader, save a snapshot from that one");
+            for (int start = 0; start < piece.Length; start += SnapshotChunkBytes)
+                yield return piece.Slice(start, Math.Min(SnapshotChunkBytes, piece.Length - start));
         }
-        if (member.V2.HasKeys)
-            warnings.Add("this cluster has keys of the v2 API, and a snapshot does not contain them; `etcdutl backup` copies them");
-        return warnings;
+    }
+
+    private string? FindSnapshotWarning()
+    {
+        if (member.LeaderId != 0)
+            return null;
+        string since = member.TimeWithoutLeader?.TotalSeconds is { } seconds
+            ? $"for {GoDuration.Format(TimeSpan.FromSeconds((long)seconds + 1))}, so the snapshot may lack the writes of that time"
+            : "since it started, so the snapshot may lack all writes since it last ran";
+        return $"this member has had no leader {since}; if another member has a leader, save a snapshot from that one";
     }
 
     private async ValueTask<GrpcStatus> MoveLeaderAsync(ServerCall call)

@@ -15,6 +15,8 @@ public sealed class ReadOnlyV2(V2Store store)
 
     public long TreeBytes => store.TreeBytes;
 
+    public V2Capture Capture() => store.Capture();
+
     public V2Result Get(string path, bool recursive, long now) => store.Get(path, recursive, now);
 
     public long AnswerBytes(string path, bool recursive, long enough) => store.AnswerBytes(path, recursive, enough);

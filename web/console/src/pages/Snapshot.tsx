@@ -13,7 +13,7 @@ export function Snapshot({ cluster }: { cluster: Cluster | null }) {
     <section aria-labelledby="snapshot">
       <h2 id="snapshot">Snapshot</h2>
       <div class="card snapshot">
-        <p>This member's database as one file: all v3 keys, leases, users and roles. It does not contain the v2 keys.</p>
+        <p>This member's database as one file: all keys, leases, users and roles.</p>
         {cluster && lacksLeader(cluster) && (
           <p class="notice">This member has no leader, so its snapshot may lack the latest writes. If another member has one, use that.</p>
         )}

@@ -10,12 +10,38 @@ namespace Etcd.Restoring;
 internal static class RestoreFlags
 {
     public const string Point = "point", Bump = "bump-revision", SkipHashCheck = "skip-hash-check", ReviveClients = "revive-clients";
+    public const string Copy = "copy", Fence = "fence", NoFence = "no-fence";
+    public const string DiscardLater = "discard-later-writes", IgnoreLog = "ignore-log";
 
     public static Flag[] All() =>
     [
         Flag.Number(Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
         Flag.Bool(SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
+        IgnoreLogFlag(),
+        Flag.Bool(DiscardLater, value: false, "Go on although the old data, or the archive beside a snapshot, has later writes"),
+        .. FenceFlags(),
     ];
+
+    public static Flag IgnoreLogFlag() =>
+        Flag.Bool(IgnoreLog, value: false, "Restore a member's database without the log beside it, and lose its last writes");
+
+    public static Flag[] FenceFlags() =>
+    [
+        Flag.Bool(Fence, value: false, "Fail if the old cluster has no archive, and so cannot be fenced"),
+        Flag.Bool(NoFence, value: false, "Do not fence the old cluster, which then takes writes beside the new one if it returns"),
+    ];
+
+    /// <exception cref="ExitException">The flags contradict each other.</exception>
+    public static Fencing ReadFencing(FlagSet flags)
+    {
+        if (flags.IsOn(Fence) && flags.IsOn(Copy))
+            throw CommandRun.BadArguments("--fence cannot be used with --copy: a copy must not stop its original");
+        if (flags.IsOn(Fence) && flags.IsOn(NoFence))
+            throw CommandRun.BadArguments("--fence cannot be used with --no-fence");
+        return flags.IsOn(Fence) ? Fencing.Required
+            : flags.IsOn(NoFence) || flags.IsOn(Copy) || flags.IsChanged(Fence) ? Fencing.None
+            : Fencing.IfArchived;
+    }
 
     public static long ReadBump(FlagSet flags) => MomentFlags.Positive(flags, Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
 
@@ -28,7 +54,7 @@ internal static class RestoreFlags
             throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write {url}");
         }
         if (RestoreSource.IsArchive(source))
-            Reject([SkipHashCheck], "with an archive");
+            Reject([SkipHashCheck, IgnoreLog], "with an archive");
         else
             Reject([.. MomentFlags.Names, Point], "with a snapshot file, which has only one moment");
         if (IsGiven(Point))
@@ -65,6 +91,7 @@ internal static class RestoreFlags
             {
                 StandardInput = run.Terminal.In,
                 SkipsHashCheck = run.Flags.IsOn(SkipHashCheck),
+                IgnoresLog = run.Flags.IsOn(IgnoreLog),
                 Archive = store,
             };
 }

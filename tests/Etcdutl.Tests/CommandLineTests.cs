@@ -7,6 +7,9 @@ public sealed class CommandLineTests
     // 3.7's, which 3.5 does not have.
     private static readonly string[] s_newFlags = ["--encryption-key string", "--timeout duration"];
 
+    /// <summary>The beginnings of the descriptions of flags that only one command has.</summary>
+    private static readonly string[] s_ownFlags = ["Restore a member's database without the log", "Accept a file whose checksum"];
+
     [Theory, SystemTest]
     [InlineData("snapshot")]
     [InlineData("snapshot --help")]
@@ -108,7 +111,7 @@ public sealed class CommandLineTests
     /// <summary>And without the padding of flags, which depends on the longest.</summary>
     private static string WithoutNewFlags(string help) => string.Join('\n', help.Split('\n')
         .SkipWhile(line => line != "Usage:" && help.StartsWith("Use this command only", StringComparison.Ordinal))
-        .Where(static line => !s_newFlags.Any(flag => line.Contains(flag, StringComparison.Ordinal)))
+        .Where(static line => !s_newFlags.Concat(s_ownFlags).Any(flag => line.Contains(flag, StringComparison.Ordinal)))
         .Select(static line => line.TrimStart() is ['-', ..]
             ? string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             : line));

@@ -73,23 +73,26 @@ public sealed class SnapshotStatusTests : IDisposable
 
         ToolResult result = await Tool.RunAsync("snapshot", "status", path);
 
-        Assert.Equal((0, "8b87de8e, 69, 52, 66 kB\n"), (result.ExitCode, result.Output));
-        Assert.StartsWith("hint: the file has changed since it was saved, and `snapshot restore` will refuse it: expected sha256 [0 ", result.Error, StringComparison.Ordinal);
+        Assert.Equal((1, ""), (result.ExitCode, result.Output));
+        Assert.StartsWith("Error: expected sha256 [0 ", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("backup.db", 10, true)]
-    [InlineData("backup.db", 32, true)]
-    [InlineData("db", 32, false)]
-    public async Task Status_FileWithoutItsChecksum_HasAHintUnlessItIsAMembers(string name, int missingBytes, bool hasHint)
+    [InlineData("backup.db", 10, 1)]
+    [InlineData("backup.db", 32, 1)]
+    [InlineData("db", 32, 1)]
+    [InlineData("snap/db", 32, 0)]
+    public async Task Status_FileWithoutItsChecksum_FailsUnlessItIsAMembers(string name, int missingBytes, int code)
     {
         string path = _folder.Combine(name);
+        Directory.CreateDirectory(_folder.Combine("snap"));
         File.WriteAllBytes(path, File.ReadAllBytes(Tool.Snapshot(_folder, "v35-mixed"))[..^missingBytes]);
 
         ToolResult result = await Tool.RunAsync("snapshot", "status", path);
 
-        Assert.Equal((0, "8b87de8e, 69, 52, 66 kB\n"), (result.ExitCode, result.Output));
-        Assert.Equal(hasHint, result.Error.Contains("it was cut off", StringComparison.Ordinal));
+        Assert.Equal((code, code != 0), (result.ExitCode, result.Error.Contains("it was cut off", StringComparison.Ordinal)));
+        ToolResult skipped = await Tool.RunAsync("snapshot", "status", path, "--skip-hash-check");
+        Assert.Equal("8b87de8e, 69, 52, 66 kB\n", skipped.Succeeded().Output);
     }
 
     [Theory]

@@ -21,6 +21,7 @@ public sealed class StandbyTests : IDisposable
         await _site.RunAsync($"{As("a", "user add admin:secret")} && {As("a", "user grant-role admin root")}");
         foreach (string command in (string[])["endpoint health", "--user admin:secret endpoint health", "endpoint hashkv", "defrag"])
             await _site.RunAsync(As("a", $"{command} --cluster"), ".4:2379");
+        await _site.RunAsync("(. ./d/etcdctl.env && ETCDCTL_ENDPOINTS=https://$NET.4:2379 etcdctl snapshot save standby.db)");
         await _site.RunAsync(WaitOfPlaybook("a"), "cluster_id");
         await _site.RunAsync(WaitOfPlaybook("d"), "cluster_id");
         await _site.StopAsync("a");
@@ -36,10 +37,10 @@ public sealed class StandbyTests : IDisposable
         await SetUpAsync(main);
         await _site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("app", "put /app/before 1")}");
         await _site.StopAsync("d");
-        await _site.FailAsync("etcdutl recover --fence --yes --config-file d/etcd.yaml", "the cluster is alive");
+        await _site.FailAsync("etcdutl recover --yes --config-file d/etcd.yaml", "the cluster is alive");
         Array.ForEach(main, _site.Kill);
 
-        await _site.RunAsync("etcdutl recover --fence --yes --config-file d/etcd.yaml", "fence     set for timeline 1");
+        await _site.RunAsync("etcdutl recover --yes --config-file d/etcd.yaml", "fence     set for timeline 1");
 
         await Task.WhenAll(main.Select(name => _site.StartAsync(name)));
         await _site.UntilAsync(As("app", "put /app/lost 1"), "cluster is fenced");

@@ -16,7 +16,9 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
 
     public bool IsForced { get; private init; }
 
-    public bool Fences { get; private init; }
+    public Fencing Fencing { get; private init; }
+
+    public bool DiscardsLaterWrites { get; private init; }
 
     public bool IsArchive => RestoreSource.IsArchive(Source);
 
@@ -24,7 +26,6 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
     [
         Flag.Text("from", "", "bring back the cluster of this archive URL or snapshot file"),
         Flag.Bool("copy", value: false, "with --from: make a cluster for a drill, with its own CAs, which never writes to that archive"),
-        Flag.Bool("fence", value: false, "with --from an archive: the old cluster stops taking writes when it sees the archive again"),
         Flag.Text("ca-from", "", "with --from: a copy of a member's ca folder, for a backup that lacks the CAs"),
         Flag.Bool("new-cas", value: false, "with --from: make new CAs, so that every client needs new files"),
         Flag.Bool("force", value: false, "with --from: go on although an old member's address responds, or another restore has begun"),
@@ -47,10 +48,6 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
                 : null;
         }
         RestoreFlags.Check(flags, source);
-        if (flags.IsOn("fence") && flags.IsOn("copy"))
-            throw new UsageException("--fence cannot be used with --copy: a drill must not stop its original");
-        if (flags.IsOn("fence") && !RestoreSource.IsArchive(source))
-            throw new UsageException("--fence needs an archive's URL in --from, because the old cluster looks for the fence there");
         bool makesCas = flags.IsOn("copy") || flags.IsOn("new-cas");
         if (makesCas && flags.IsChanged("ca-from"))
             throw new UsageException("--ca-from cannot be used with --copy or --new-cas, which make new CAs");
@@ -58,7 +55,8 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
         {
             IsCopy = flags.IsOn("copy"),
             MakesCas = makesCas,
-            Fences = flags.IsOn("fence"),
+            Fencing = RestoreFlags.ReadFencing(flags),
+            DiscardsLaterWrites = flags.IsOn(RestoreFlags.DiscardLater),
             IsForced = flags.IsOn("force"),
         };
     }

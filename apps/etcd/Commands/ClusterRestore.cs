@@ -65,8 +65,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             WalDirectory = folder.WalDirectory,
             Bump = from.Bump,
             IsCopy = from.IsCopy,
-            FencesOldCluster = from.Fences,
-            RequiresSilentArchive = true,
+            Fencing = from.Fencing,
+            DiscardsLaterWrites = from.DiscardsLaterWrites,
             CheckSetup = setup => _cas = cas.Choose(setup),
             CheckOldMembersAsync = from.IsCopy ? null : CheckIsLostAsync,
         };
@@ -79,7 +79,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     {
         RestoreReport report = Result = await _job!.PrepareAsync(run.Interrupted);
         _progress.Hide();
-        if (report.Data.Timelines is [.., var newest])
+        if (from.IsArchive && report.Data.Timelines is [.., var newest])
         {
             WarnOfClock(newest);
             if (ContinuesArchive && !from.IsForced)
@@ -104,7 +104,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         return (_cas.Authority, shared);
     }
 
-    /// <summary>Fences the old cluster if that was asked for, and puts the data in place.</summary>
+    /// <summary>Fences the old cluster, and puts the data in place.</summary>
     /// <returns>What was restored, for the operator.</returns>
     public async Task<string> CompleteAsync()
     {
@@ -114,6 +114,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
                 + "writes when it reads the fence");
         }
         IReadOnlyList<string> asides = _job.Complete(folder.IsPackaged ? FileOwner.Find("etcd") : null);
+        foreach (string undone in _job.Undone)
+            run.End(CommandOutcome.Incomplete(undone));
         return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")));
     }
 

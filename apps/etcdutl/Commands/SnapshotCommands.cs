@@ -1,10 +1,14 @@
+using Etcd.Archive.Recovery;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
+using Etcd.Restoring;
+using Etcd.Restoring.Job;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
+using Etcd.Store.V2;
 
 namespace Etcdutl.Commands;
 
@@ -25,8 +29,7 @@ internal static class SnapshotCommands
         Short = "Restores an etcd member snapshot to an etcd directory",
         Long = """
             Use this command only in scripts that were written for Go's etcdutl. Otherwise use `etcdutl restore`, which also reads
-            snapshot files. This one reads no settings, ignores the archive and does not keep the cluster's version, so it can
-            close the way back to Go's etcd.
+            snapshot files. This one reads no settings and ignores the archive, so it does not fence the old cluster.
             """,
         AlwaysShowsLong = true,
         Run = RestoreAsync,
@@ -39,16 +42,18 @@ internal static class SnapshotCommands
         Flag.Text("initial-advertise-peer-urls", DefaultPeerUrl, "List of this member's peer URLs to advertise to the rest of the cluster"),
         Flag.Text("name", DefaultName, "Human-readable name for this member"),
         Flag.Bool("skip-hash-check", value: false, "Ignore snapshot integrity hash value (required if copied from data directory)"),
+        RestoreFlags.IgnoreLogFlag(),
         Flag.Unsigned("initial-memory-map-size", (ulong)new BoltOptions().InitialMapBytes, "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0"),
         Flag.Unsigned("bump-revision", 0, "How much to increase the latest revision after restore"),
         Flag.Bool("mark-compacted", value: false, "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise)"));
 
-    private static Command Status() => new()
+    private static Command Status() => new Command
     {
         Use = "status <filename>",
         Short = "Gets backend snapshot status of a given file",
         Run = StatusAsync,
-    };
+    }.With(
+        Flag.Bool(RestoreFlags.SkipHashCheck, value: false, "Accept a file whose checksum is missing or wrong, such as a copied database"));
 
     private static Command Save() => new()
     {
@@ -81,8 +86,16 @@ internal static class SnapshotCommands
             InitialMapBytes = (long)Math.Min(flags.Unsigned("initial-memory-map-size"), long.MaxValue),
             RevisionBump = bump,
             Keys = invocation.Keys,
+            ApplyLog = flags.IsOn(RestoreFlags.IgnoreLog) ? null : copy => ApplyLog(invocation, copy),
         };
         await new SnapshotRestore(Invocation.Files, request, TimeProvider.System, invocation.Log).RunAsync(invocation.Interrupted);
+    }
+
+    private static V2Store? ApplyLog(Invocation invocation, string copy)
+    {
+        using ReplayedState? state =
+            LogBeside.Replay(Invocation.Files, invocation.Arguments[0], copy, invocation.Keys, TimeProvider.System, invocation.Interrupted);
+        return state?.V2;
     }
 
     private static Task StatusAsync(Invocation invocation)
@@ -100,8 +113,10 @@ internal static class SnapshotCommands
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}", "the file is damaged: use another snapshot");
         }
         using BoltReadTransaction transaction = database.BeginRead();
-        invocation.Print(Describe(DatabaseSummary.Read(transaction, DatabaseFormat.Read(transaction, invocation.Keys, path))));
-        WarnOfChecksum(invocation, path, checksum ?? ReadChecksum(path));
+        CheckAsRestoreDoes(invocation, path, checksum ?? ReadChecksum(path));
+        DatabaseFormat format = DatabaseFormat.Read(transaction, invocation.Keys, path);
+        _ = StoredContent.Read(transaction, format); // A restore reads the members, users and alarms.
+        invocation.Print(Describe(DatabaseSummary.Read(transaction, format)));
         return Task.CompletedTask;
     }
 
@@ -114,16 +129,12 @@ internal static class SnapshotCommands
 
     /// <summary>Checks the file's hash, because people use the status to find out whether a backup is good. Go's etcdutl does not check it
     /// here.</summary>
-    private static void WarnOfChecksum(Invocation invocation, string path, SnapshotChecksum checksum)
+    private static void CheckAsRestoreDoes(Invocation invocation, string path, SnapshotChecksum checksum)
     {
-        if (checksum.FindMismatch() is { } mismatch)
-            invocation.Terminal.Error.Write($"hint: the file has changed since it was saved, and `snapshot restore` will refuse it: {mismatch}\n");
-        // A member's own database never has one.
-        if (!checksum.IsPresent && Path.GetFileName(path) != "db")
-        {
-            invocation.Terminal.Error.Write("hint: the file does not end in a checksum, so `snapshot restore` needs --skip-hash-check. "
-                + "If it came from `etcdctl snapshot save`, it was cut off: copy it again\n");
-        }
+        MemberChecksums.Verify(Invocation.Files, path);
+        // Compat: scripts read the revision of a stopped member this way, and its database never ends in a hash.
+        if (checksum.IsPresent || path == SnapshotFile.Standard || BareDatabase.FoldersOf(Invocation.Files, path) is null)
+            SnapshotCopy.RequireChecksum(checksum, invocation.Flags.IsOn(RestoreFlags.SkipHashCheck));
     }
 
     private static SnapshotChecksum ReadChecksum(string path)

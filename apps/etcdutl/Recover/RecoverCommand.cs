@@ -15,7 +15,7 @@ namespace Etcdutl.Recover;
 /// <summary><c>recover</c> (docs/adr/0056-autopilot-and-recover.md).</summary>
 internal static class RecoverCommand
 {
-    private const string Yes = "yes", Summary = "summary", Copy = "copy", Wait = "wait", Fence = "fence";
+    private const string Yes = "yes", Summary = "summary", Copy = RestoreFlags.Copy, Wait = "wait";
 
     /// <summary>The chart's job sets it to NAMESPACE/SECRET, and the job for Bitnami's charts to "none".</summary>
     private const string RecordVariable = "STATEFULSET_RECORD";
@@ -31,6 +31,7 @@ internal static class RecoverCommand
             Compares stopped members of one cluster, picks the one with the freshest log, says what would be lost, and asks.
             If the cluster's archive has later writes than that member, it takes the data from the archive.
             The result is a cluster of one member with a new cluster ID and a raised revision. The old data is kept beside it.
+            The old cluster is fenced through its archive, so its members stop serving if they return.
 
             On one machine, give the survivors' data directories, or copies: the freshest is recovered where it is.
             For survivors on several machines, run `etcdutl recover --summary` on the others, and give the words that they print.
@@ -46,8 +47,9 @@ internal static class RecoverCommand
         .. SurvivorSet.SettingsFlags(),
         .. RecoveryArchive.Flags(),
         Flag.Bool(Summary, value: false, "Only print one word that describes the survivor, for `recover` on another machine"),
-        Flag.Bool(Copy, value: false, "The data is a copy of a cluster that still exists: neither read its archive nor write to it"),
-        Flag.Bool(Fence, value: false, "The old cluster stops taking writes when it sees its archive again"),
+        Flag.Bool(Copy, value: false, "The data is a copy of a cluster that still exists: do not read, fence or write to its archive"),
+        .. RestoreFlags.FenceFlags(),
+        Flag.Bool(RestoreFlags.DiscardLater, value: false, "Go on although a survivor with a damaged database has later writes"),
         Flag.Bool(Wait, value: false, "If a survivor is still running, wait until it has stopped"),
         Flag.Bool(Yes, value: false, "Do not ask"),
         Flag.Number(RestoreFlags.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
@@ -56,7 +58,7 @@ internal static class RecoverCommand
     private static async Task RunAsync(Invocation invocation)
     {
         invocation.RequireSimpleOrJson();
-        CheckFence(invocation.Flags);
+        Fencing fencing = RestoreFlags.ReadFencing(invocation.Flags);
         long bump = RestoreFlags.ReadBump(invocation.Flags);
         int? timeline = (int?)MomentFlags.Positive(invocation.Flags, RecoveryArchive.Timeline, int.MaxValue);
         var survivors = new SurvivorSet(invocation);
@@ -83,14 +85,15 @@ internal static class RecoverCommand
         string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
         output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
         bool isCopy = invocation.Flags.IsOn(Copy);
-        using IObjectStore? archive = isCopy ? null : RecoveryArchive.Open(invocation, survivors, source);
+        using IObjectStore? archive = isCopy ? null : RecoveryArchive.Open(invocation, survivors, source, fencing);
         var from = new SurvivorSource(source)
         {
             HighestRevision = all.Max(static each => each.Revision),
             Archive = archive,
+            IgnoresArchive = invocation.Flags.IsOn(RecoveryArchive.Ignore),
             Timeline = timeline,
         };
-        await PreviewAsync(invocation, from, all);
+        await PreviewAsync(invocation, from, all, fencing);
         await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
 
         var request = new RestoreJobRequest(from, target.Data, NewMembers.Alone(self))
@@ -98,19 +101,10 @@ internal static class RecoverCommand
             WalDirectory = target.Wal,
             Bump = bump,
             IsCopy = isCopy,
-            FencesOldCluster = invocation.Flags.IsOn(Fence),
-            RequiresSilentArchive = invocation.Flags.IsOn(Fence),
+            Fencing = fencing,
         };
         RestoreReport report = await ReplaceAsync(invocation, survivors, chosen, request);
         PrintNextSteps(invocation, survivors, target, self, report);
-    }
-
-    private static void CheckFence(FlagSet flags)
-    {
-        if (flags.IsOn(Fence) && flags.IsOn(Copy))
-            throw CommandRun.BadArguments("--fence cannot be used with --copy: a copy must not stop its original");
-        if (flags.IsOn(Fence) && flags.IsOn(RecoveryArchive.Ignore))
-            throw CommandRun.BadArguments("--fence cannot be used with --ignore-archive: the old cluster looks for the fence there");
     }
 
     private static void PrintNextSteps(Invocation invocation, SurvivorSet survivors, Place target, StoredMember self, RestoreReport report)
@@ -128,13 +122,14 @@ internal static class RecoverCommand
             invocation.Terminal.Out.WriteLine(line);
     }
 
-    private static async Task PreviewAsync(Invocation invocation, SurvivorSource source, IReadOnlyList<Survivor> all)
+    private static async Task PreviewAsync(Invocation invocation, SurvivorSource source, IReadOnlyList<Survivor> all, Fencing fencing)
     {
         using var progress = new ProgressLine(invocation.Terminal, TimeProvider.System);
         progress.Show(static () => "comparing the survivor with the archive");
         ArchiveComparison? archive = await ArchiveComparison.MakeAsync(source, Invocation.Files, invocation.Interrupted);
-        if (invocation.Flags.IsOn(Fence))
-            ArchiveComparison.RequireTimelineToFence(archive);
+        bool isArchived = source is { IgnoresArchive: true, Archive: not null }
+            ? await ArchiveComparison.FindTimelinesAsync(source, Invocation.Files, invocation.Interrupted) is [_, ..]
+            : archive?.Own is not null;
         foreach (string line in RecoveryText.Consequences(source.Directory, all, archive, new LocalTime(invocation.Terminal)))
             progress.Print(line);
         if (invocation.Flags.IsOn(Copy))
@@ -143,10 +138,32 @@ internal static class RecoverCommand
             progress.Print("  archive    not compared: writes that only the archive has are lost");
         else if (archive is null && ArchiveComparison.ClaimOf(source.Directory, Invocation.Files)?.Timeline is not null)
             progress.Print("  archive    not compared: if these directories are older copies, add --archive-url to get the later writes");
-        else if (invocation.Flags.IsOn(Fence))
-            progress.Print("  fence      the old cluster will stop taking writes when it sees the archive again");
-        else if (archive?.Own is not null && !SurvivorChoice.HasEveryAcknowledgedWrite(source.Directory, all))
-            progress.Print("  fence      none: if the missing members may return, add --fence, or they can run as a second cluster");
+        if (isArchived && fencing != Fencing.None)
+            progress.Print("  fence      the old cluster will stop serving when it sees the archive again");
+        else if (!invocation.Flags.IsOn(Copy) && source.Directory.Members.Count > 1)
+            progress.Print("  fence      none: if the other members return with their data, they can run as a second cluster");
+        RejectKnownHarm(invocation.Flags, source, all, archive, fencing);
+    }
+
+    /// <summary>These need a flag of their own, because <c>--yes</c> agrees to whatever the preview shows.</summary>
+    private static void RejectKnownHarm(
+        FlagSet flags, SurvivorSource source, IReadOnlyList<Survivor> all, ArchiveComparison? archive, Fencing fencing)
+    {
+        Survivor chosen = source.Directory.Survivor!;
+        ulong reached = archive?.Plan?.LastIndex ?? 0;
+        if (!flags.IsOn(RestoreFlags.DiscardLater) && RecoveryText.FresherThan(chosen, all)
+            .FirstOrDefault(each => chosen.CountMissingOf(each) > 0 && each.LastIndex > reached) is { } fresher)
+        {
+            throw new OfflineException(
+                $"nothing was changed: {RecoveryText.Printable(fresher.Title)} has later writes, which may have been acknowledged",
+                $"if that member can repair itself, start it first. To lose those writes, add --{RestoreFlags.DiscardLater}");
+        }
+        if (archive is null && fencing != Fencing.None && RecoveryText.IsFenced(source.Directory))
+        {
+            throw new OfflineException(
+                "nothing was changed: this cluster is fenced, so the recovered one would take writes beside the cluster that replaced it",
+                $"to rescue this data as a separate cluster, add --{Copy}. If the other one is lost too, add --{RestoreFlags.NoFence}");
+        }
     }
 
     private static async Task WaitUntilStoppedAsync(Invocation invocation, SurvivorSet survivors)

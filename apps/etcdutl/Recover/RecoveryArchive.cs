@@ -10,7 +10,7 @@ using Etcdutl.Restore;
 
 namespace Etcdutl.Recover;
 
-/// <summary>Finds the archive that <c>recover</c> compares with the survivor.</summary>
+/// <summary>Finds the archive that <c>recover</c> compares with the survivor, and fences.</summary>
 internal static class RecoveryArchive
 {
     public const string Ignore = "ignore-archive", Timeline = "timeline";
@@ -25,10 +25,11 @@ internal static class RecoveryArchive
     ];
 
     /// <returns>Null if the recovery goes on without an archive.</returns>
-    /// <exception cref="OfflineException">The cluster has an archive that may be ahead, and nothing says where it is.</exception>
-    public static IObjectStore? Open(Invocation invocation, SurvivorSet survivors, SurvivorDirectory survivor)
+    /// <exception cref="OfflineException">The cluster has an archive that is needed, and nothing says where it is.</exception>
+    public static IObjectStore? Open(Invocation invocation, SurvivorSet survivors, SurvivorDirectory survivor, Fencing fencing)
     {
-        if (invocation.Flags.IsOn(Ignore))
+        bool ignores = invocation.Flags.IsOn(Ignore);
+        if (ignores && fencing == Fencing.None)
             return null;
         (Terminal terminal, RestoredMember? own) = (invocation.Terminal, survivors.Own);
         Claim? claim = ArchiveComparison.ClaimOf(survivor, Invocation.Files);
@@ -36,9 +37,16 @@ internal static class RecoveryArchive
         if ((given.FirstOrDefault(static each => !string.IsNullOrEmpty(each)) ?? FindOnThisMachine(terminal, claim)) is not { } url)
         {
             bool mayBeAhead = claim?.Timeline is not null && !SurvivorChoice.HasEveryAcknowledgedWrite(survivor, survivors.All);
-            return !mayBeAhead && !invocation.Flags.IsChanged(Timeline) ? null : throw new OfflineException(
-                "nothing was changed: this cluster has an archive, which may have later writes than the survivor, and its URL is not known",
-                $"add --{Url} URL, or set {Variable}. {ArchiveComparison.WithoutArchive}");
+            if (!ignores && (mayBeAhead || invocation.Flags.IsChanged(Timeline)))
+            {
+                throw new OfflineException(
+                    "nothing was changed: this cluster has an archive, which may have later writes than the survivor, "
+                    + "and its URL is not known",
+                    $"add --{Url} URL, or set {Variable}. {ArchiveComparison.WithoutArchive} --{RestoreFlags.NoFence}");
+            }
+            return claim?.Timeline is null || survivor.Members.Count < 2 || fencing == Fencing.None ? null : throw new OfflineException(
+                "nothing was changed: the other members are fenced through the cluster's archive, and its URL is not known",
+                $"add --{Url} URL, or set {Variable}. Or add --{RestoreFlags.NoFence}, and keep the old members down yourself");
         }
         LocalMember.UseVariables(own?.Variables, terminal);
         LocalMember.UseVariables(LocalMember.FindWriterOf(url, terminal)?.Variables, terminal);

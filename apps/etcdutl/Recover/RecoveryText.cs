@@ -50,6 +50,20 @@ internal static class RecoveryText
         return lines.Concat(Warnings(source, isFromArchive: archive?.Plan is not null).Select(static text => $"  warning    {text}"));
     }
 
+    /// <summary>Whether the survivor knows of a fence that was not lifted.</summary>
+    public static bool IsFenced(SurvivorDirectory source)
+    {
+        ulong clusterId = source.Survivor!.ClusterId;
+        var fences = new FenceRoles(clusterId);
+        IEnumerable<string> seen =
+            MemberLayout.FencesIn(Invocation.Files.List(Path.Combine(source.DataDirectory, MemberLayout.Member)), clusterId);
+        return fences.RecordedIn(source.Content!.Roles).Concat(seen).Select(fences.Lifted).Except(source.Content.Roles).Any();
+    }
+
+    /// <summary>The survivors with entries that the chosen one lacks, and that may have been acknowledged.</summary>
+    public static Survivor[] FresherThan(Survivor chosen, IReadOnlyList<Survivor> all) =>
+        [.. all.Where(each => !chosen.HasCommittedOf(each) || IsAhead(each, chosen))];
+
     private static IEnumerable<string> Warnings(SurvivorDirectory source, bool isFromArchive)
     {
         Survivor chosen = source.Survivor!;
@@ -65,9 +79,7 @@ internal static class RecoveryText
         }
         if (source.Content!.Alarms.Contains(AlarmType.Corrupt))
             yield return "the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one";
-        var fences = new FenceRoles(chosen.ClusterId);
-        IEnumerable<string> seen = MemberLayout.FencesIn(Invocation.Files.List(folder), chosen.ClusterId);
-        if (fences.RecordedIn(source.Content.Roles).Concat(seen).Select(fences.Lifted).Except(source.Content.Roles).Any())
+        if (IsFenced(source))
             yield return "this cluster is fenced: a restored cluster has replaced it, and the recovered one will take writes beside that";
     }
 
@@ -78,7 +90,7 @@ internal static class RecoveryText
         {
             yield return $"  kept       {Entries(tail)} after its committed index: such a write may have been acknowledged, or timed out";
         }
-        Survivor[] fresher = [.. all.Where(each => !chosen.HasCommittedOf(each) || IsAhead(each, chosen))];
+        Survivor[] fresher = FresherThan(chosen, all);
         // Logs with the same last entry are equal.
         foreach (var same in all.Where(each => chosen.CountMissingOf(each) > 0).GroupBy(static each => (each.LastTerm, each.LastIndex)))
         {

@@ -24,9 +24,12 @@ internal sealed record FinishedRestore(RestoreReport Report, FileOwner? Owner, I
         FileOwner? owner = DataOwner.Choose(unit, job.OldMember, placeOwner);
         IReadOnlyList<int> fenced = await job.FenceAsync(run.Interrupted);
         IReadOnlyList<string> asides = job.Complete(owner);
+        foreach (string undone in job.Undone)
+            run.End(CommandOutcome.Incomplete(undone));
         run.Report(json => json.Member("changed", true).Member("name", request.Members.OwnName).Id("memberId", report.MemberId)
             .Id("clusterId", report.ClusterId).Member("revision", report.Data.Content.Revision)
-            .Member("point", report.Data.Point?.ToString()).Member("dataDir", request.DataDirectory).Member("oldData", asides));
+            .Member("point", report.Data.Point?.ToString()).Member("dataDir", request.DataDirectory).Member("oldData", asides)
+            .Member("fenced", fenced.Count > 0));
         return new FinishedRestore(report, owner, asides) { Fenced = fenced };
     }
 }

@@ -47,13 +47,18 @@ internal static class MemberChoice
         return Check(listed ?? With(Parse(""), member), member);
     }
 
-    /// <summary>Warns of a cluster of one that nobody has asked for, because the same command on each member would make several.</summary>
-    public static string? FindWarning(RestoredMember member, string? given, IReadOnlyList<StoredMember> old, InitialCluster chosen) =>
-        given is null && !member.HasNewCas && chosen.PeerUrlsByName.Count == 1 && VotersOf(old) is { PeerUrlsByName.Count: > 1 } voters
-            ? $"{member.Name} was restored as a cluster of one, because it is none of the backup's voters: {voters}. Members that are "
-                + "each restored like this never join each other. For one cluster, repeat this with the member's --name and with "
-                + "--initial-cluster"
-            : null;
+    /// <summary>Rejects a cluster of one that nobody has asked for, because the same command on each member would make several.</summary>
+    /// <exception cref="OfflineException">The backup has several voters, and this member would be alone.</exception>
+    public static void RejectLoneMember(RestoredMember member, string? given, IReadOnlyList<StoredMember> old, InitialCluster chosen)
+    {
+        if (given is null && !member.HasNewCas && chosen.PeerUrlsByName.Count == 1 && VotersOf(old) is { PeerUrlsByName.Count: > 1 } voters)
+        {
+            throw new OfflineException(
+                $"{member.Name} is none of the backup's voters ({voters}), so it would become a cluster of one, as would each other member",
+                $"give this member's --name, or list all members with --initial-cluster. For a cluster of one, add {Flag(chosen)}; "
+                + "for a trial, add --copy");
+        }
+    }
 
     private static InitialCluster VotersOf(IReadOnlyList<StoredMember> members) =>
         Parse(string.Join(',', members.Where(static each => each.IsStarted && !each.IsLearner)

@@ -22,6 +22,7 @@ internal static class RestoreCommand
         Long = """
             Replaces a stopped member's data with a backup; run it on every member. This is the recommended restore, from an
             archive and from a snapshot file. It reads the member's settings, and keeps the cluster's version.
+            It fences the old cluster through its archive, so add --copy for a trial.
             Use `etcdutl snapshot restore` instead only in scripts that were written for Go's etcdutl.
             """,
         AlwaysShowsLong = true,
@@ -35,6 +36,7 @@ internal static class RestoreCommand
         OpenArchive.PlainFlag(),
         Flag.Text(RestoreFlags.Point, "", "The point that another member was restored to, as its restore printed it"),
         Flag.Bool(RestoreFlags.ReviveClients, value: false, "Bring back the clients and users that a managed cluster has removed since"),
+        Flag.Bool(RestoreFlags.Copy, value: false, "Make a copy for a trial, which neither fences the original nor writes to its archive"),
         .. RestoreFlags.All(),
     ]);
 
@@ -55,7 +57,7 @@ internal static class RestoreCommand
         FlagSet flags = invocation.Flags;
         CheckArguments(invocation);
         RecoveryTarget moment = MomentFlags.Read(invocation);
-        long bump = RestoreFlags.ReadBump(flags);
+        (long bump, Fencing fencing) = (RestoreFlags.ReadBump(flags), RestoreFlags.ReadFencing(flags));
         string? given = flags.IsChanged(MemberSettings.InitialCluster) ? flags.Text(MemberSettings.InitialCluster) : null;
         var member = RestoredMember.Read(invocation);
         MemberChoice.CheckEarly(member, given);
@@ -64,7 +66,13 @@ internal static class RestoreCommand
         Keyring keys = KeyFlag.Read(invocation, member.EncryptionKey, member.Variables);
         using IObjectStore? store = RestoreFlags.OpenStore(invocation, invocation.Arguments[0], member.ArchiveUrl);
         RestoreSource source = RestoreFlags.ReadSource(invocation, invocation.Arguments[0], moment, store);
-        InitialCluster ChooseMembers(IReadOnlyList<StoredMember> old) => MemberChoice.Choose(member, given, old);
+        InitialCluster ChooseMembers(IReadOnlyList<StoredMember> old)
+        {
+            InitialCluster chosen = MemberChoice.Choose(member, given, old);
+            if (!flags.IsOn(RestoreFlags.Copy))
+                MemberChoice.RejectLoneMember(member, given, old, chosen);
+            return chosen;
+        }
         var request = new RestoreJobRequest(source, member.DataDirectory, NewMembers.Together(member.Name, ChooseMembers))
         {
             WalDirectory = member.WalDirectory,
@@ -72,9 +80,12 @@ internal static class RestoreCommand
             KeepsMemberCertificates = true,
             RevivesClients = flags.IsOn(RestoreFlags.ReviveClients),
             ComparesOldData = true,
+            DiscardsLaterWrites = flags.IsOn(RestoreFlags.DiscardLater),
+            IsCopy = flags.IsOn(RestoreFlags.Copy),
+            Fencing = fencing,
         };
-        (RestoreReport report, FileOwner? owner, IReadOnlyList<string> asides) =
-            await FinishedRestore.RunAsync(invocation, request, keys, member.Unit);
+        FinishedRestore finished = await FinishedRestore.RunAsync(invocation, request, keys, member.Unit);
+        (RestoreReport report, FileOwner? owner, IReadOnlyList<string> asides) = finished;
 
         InitialCluster cluster = ChooseMembers(report.Data.Content.Members);
         ByteWriter output = invocation.Terminal.Out;
@@ -84,6 +95,8 @@ internal static class RestoreCommand
         output.WriteLine($"  data      {member.DataDirectory}{(member.WalDirectory.Length > 0 ? $", log in {member.WalDirectory}" : "")}"
             + (owner is { } user ? $", owner {user.Name}" : ""));
         output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
+        if (finished.Fenced.Count > 0)
+            output.WriteLine($"  fence     set for timeline {string.Join(", ", finished.Fenced)}");
         if (keys.Current is { } key)
             output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
         if (member.ManagesCertificates && report.Setup is null && !flags.IsChanged(RestoreFlags.Point))
@@ -96,8 +109,6 @@ internal static class RestoreCommand
         }
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(line);
-        if (MemberChoice.FindWarning(member, given, report.Data.Content.Members, cluster) is { } warning)
-            invocation.Terminal.Error.WriteLine($"warning: {warning}");
     }
 
     private static void CheckArguments(Invocation invocation)
@@ -112,9 +123,10 @@ internal static class RestoreCommand
     {
         string IfOn(string name) => flags.IsOn(name) ? $" --{name}" : "";
         string bump = flags.IsChanged(RestoreFlags.Bump) ? $" --{RestoreFlags.Bump} {flags.Number(RestoreFlags.Bump)}" : "";
+        string kind = IfOn(RestoreFlags.Copy) + IfOn(RestoreFlags.DiscardLater);
         return data.Point is { } point
-            ? $" --{RestoreFlags.Point} {point}{IfOn(OpenArchive.AllowPlain)}"
-            : bump + IfOn(RestoreFlags.SkipHashCheck);
+            ? $" --{RestoreFlags.Point} {point}{IfOn(OpenArchive.AllowPlain)}{kind}"
+            : bump + IfOn(RestoreFlags.SkipHashCheck) + IfOn(RestoreFlags.IgnoreLog) + IfOn(RestoreFlags.NoFence) + kind;
     }
 
     private static IEnumerable<string> DescribeNextSteps(

@@ -5,11 +5,14 @@ namespace Etcd.Simulation.Forking;
 /// <summary>How the second site's cluster is made.</summary>
 internal enum ForkKind
 {
-    /// <summary>By a restore from the archive.</summary>
+    /// <summary>By <c>etcd init --from</c> the archive.</summary>
     Restored,
 
-    /// <summary>The same, with <c>--fence</c>.</summary>
-    Fenced,
+    /// <summary>By <c>etcdutl restore</c> of the archive, over one of the first site's members.</summary>
+    RestoredInPlace,
+
+    /// <summary>By a restore of a database file, with the archive in its settings.</summary>
+    FromSnapshot,
 
     /// <summary>From one of the first site's members, by <c>etcdutl recover</c>.</summary>
     Recovered,
@@ -32,6 +35,11 @@ internal sealed record ForkPlan(ulong Seed, ForkKind Kind, int AwaySeconds)
     /// <summary>The first site only loses the archive, and not its power.</summary>
     public bool KeepsRunning { get; init; }
 
+    /// <summary>The restore or recovery gets <c>--no-fence</c>.</summary>
+    public bool SparesFirst { get; init; }
+
+    public bool IsFenced => Kind <= ForkKind.Recovered && !SparesFirst;
+
     public bool IsIdle { get; init; }
 
     public bool Encrypts { get; init; }
@@ -45,7 +53,7 @@ internal sealed record ForkPlan(ulong Seed, ForkKind Kind, int AwaySeconds)
     public static ForkPlan Draw(ulong seed)
     {
         var chance = SimRandom.For(seed, "fork");
-        ForkKind kind = chance.Chance(2500) ? ForkKind.Fenced : chance.Pick(Enum.GetValues<ForkKind>());
+        ForkKind kind = chance.Pick(Enum.GetValues<ForkKind>());
         return new ForkPlan(seed, kind, chance.Chance(2000) ? 120 : chance.Between(0, 50))
         {
             KeepsRunning = chance.Chance(5000),
@@ -53,6 +61,7 @@ internal sealed record ForkPlan(ulong Seed, ForkKind Kind, int AwaySeconds)
             Encrypts = chance.Chance(5000),
             FirstStays = chance.Chance(5000),
             Skew = TimeSpan.FromDays(chance.Pick([-400, 0, 400])),
+            SparesFirst = chance.Chance(3000),
         };
     }
 }

@@ -21,6 +21,7 @@ namespace Etcd.Simulation.Forking;
 internal sealed class ForkRun
 {
     private const int FirstMembers = 3, SecondSite = 9;
+    private const string SnapshotPath = "/snapshot.db";
 
     private readonly ForkPlan _plan;
     private readonly Scheduler _scheduler;
@@ -56,7 +57,7 @@ internal sealed class ForkRun
 
         CutOffFromArchive(static _ => false);
         _first.Boot();
-        if (_plan.Kind == ForkKind.Fenced)
+        if (_plan.IsFenced)
             CheckFenceAndLiftIt();
         if (_plan.Kind == ForkKind.Copied)
             _checker.ExpectNoFork(_first, seconds: 70);
@@ -114,7 +115,7 @@ internal sealed class ForkRun
         var network = new VirtualNetwork(_scheduler, SimRandom.For(_plan.Seed, "second network"));
         SimMember machine = NewMachine(network, 0, Settings(members: 1, SecondSite), _plan.Seed + 1), origin = _first.Machines[0];
         Timeline old = Restored.Timelines(_bucket.Objects)[^1];
-        if (_plan.Kind is ForkKind.Forced or ForkKind.Recovered)
+        if (_plan.Kind is ForkKind.Forced or ForkKind.Recovered or ForkKind.RestoredInPlace)
         {
             origin.CutPower();
             _first.Machines.Remove(origin);
@@ -125,6 +126,10 @@ internal sealed class ForkRun
             Copy((CrashDisk)origin.Disk, (CrashDisk)machine.Disk, origin.Options.MemberDirectory);
             machine.Options.Archive.IdentifyFolder = static _ => SecondSite;
             machine.Options.Archive.TakeOver = _plan.Kind == ForkKind.TakenOver ? Claim.CodeOf(old.End.Head) : "";
+        }
+        else if (_plan.Kind == ForkKind.FromSnapshot)
+        {
+            ((CrashDisk)machine.Disk).Install(SnapshotPath, ((CrashDisk)origin.Disk).ReadAllBytes(origin.Options.DatabasePath));
         }
         machine.ForcesNewCluster = _plan.Kind is ForkKind.Forced or ForkKind.TakenOver or ForkKind.Copied;
         if (!machine.ForcesNewCluster)
@@ -139,12 +144,18 @@ internal sealed class ForkRun
     {
         using var keys = new Keyring(KeySources, random: _chance.Bytes);
         string data = machine.Options.DataDirectory;
-        RestoreSource source = _plan.Kind == ForkKind.Recovered
-            ? SurvivorSource.InPlace(machine.Disk, data, "", keys, default)
-            : new ArchiveMoment(_bucket.Objects, new RecoveryTarget());
+        RestoreSource source = _plan.Kind switch
+        {
+            ForkKind.Recovered => SurvivorSource.InPlace(machine.Disk, data, "", keys, default) with { Archive = _bucket.Objects },
+            ForkKind.FromSnapshot => new SnapshotSource(SnapshotPath) { SkipsHashCheck = true, Archive = _bucket.Objects },
+            _ => new ArchiveMoment(_bucket.Objects, new RecoveryTarget()),
+        };
         var request = new RestoreJobRequest(source, data, NewMembers.Alone(machine.Name, machine.Options.PeerUrls, token: "restored"))
         {
-            FencesOldCluster = _plan.Kind == ForkKind.Fenced,
+            Fencing = _plan.SparesFirst ? Fencing.None : default,
+            ComparesOldData = _plan.Kind == ForkKind.RestoredInPlace,
+            DiscardsLaterWrites = true,
+            AssumesSilentArchive = true,
         };
         using var job = new RestoreJob(request, machine.Disk, keys, new StoppedClock(SimClock.Start + _scheduler.Now));
         job.PrepareAsync(default).GetAwaiter().GetResult();

@@ -130,6 +130,7 @@ internal sealed class Rebuild(Disaster lost, World world)
             {
                 KeepsMemberCertificates = true,
                 ComparesOldData = true,
+                DiscardsLaterWrites = true,
             };
             data = RunJob(machine, _ => request).Data;
             Start(machine);
@@ -143,7 +144,6 @@ internal sealed class Rebuild(Disaster lost, World world)
         var source = new ArchiveMoment(store, new RecoveryTarget { Revision = PickRevision(timelines) });
         SimMember old = _chance.Pick(lost.Machines), machine = world.Reinstall(old);
         var alone = NewMembers.Alone(machine.Name, machine.Options.PeerUrls, token: "restored");
-        // It does not wait for the archive's silence, because no time passes here.
         RestoreReport report = RunJob(machine, _ => new RestoreJobRequest(source, machine.Options.DataDirectory, alone));
         ClusterAuthority authority = new CaChoice(_clock) { ArchiveUrl = store.Url }.Choose(report.Setup).Authority;
         if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, ManagedMachine.OpenFiles(old.Disk, NewKeys(), _clock)))
@@ -178,8 +178,9 @@ internal sealed class Rebuild(Disaster lost, World world)
             try
             {
                 using Keyring keys = NewKeys();
-                using var job = new RestoreJob(request(keys), disk, keys, _clock);
+                using var job = new RestoreJob(request(keys) with { AssumesSilentArchive = true }, disk, keys, _clock);
                 RestoreReport report = job.PrepareAsync(default).GetAwaiter().GetResult();
+                job.FenceAsync(default).GetAwaiter().GetResult();
                 job.Complete();
                 return report;
             }

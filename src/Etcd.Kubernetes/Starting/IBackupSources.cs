@@ -16,6 +16,9 @@ internal interface IBackupSources
 
     MomentText Moment { get; }
 
+    /// <inheritdoc cref="RestoreJobRequest.IsCopy"/>
+    bool IsCopy => false;
+
     IObjectStore OpenStore(string url);
 
     /// <summary>Opens a store that waits for a busy bucket, because a restore that fails begins again.</summary>

@@ -55,13 +55,16 @@ internal sealed class PodRestore(
             using IObjectStore? store = url.Length > 0 ? sources.OpenPatientStore(url, warning => log.Warn(warning)) : null;
             using Keyring keys = sources.OpenKeys();
             // The old members are not dialled: their ports are open, but the pods there have said that they are empty.
-            RestoreJobRequest request = RequestFor(sources.Moment.SourceOf(from, store, clock)) with { RequiresSilentArchive = true };
+            RestoreJobRequest request = RequestFor(sources.Moment.SourceOf(from, store, clock)) with { IsCopy = sources.IsCopy };
             RestoreReport report = await RunAsync(request, keys, record, cancellationToken);
             log.Info("restored the cluster", ("backup", from), ("moment", $"Restored {report.Data.DescribeMoment(clock.LocalTimeZone)}"));
         }
         catch (Exception problem) when (RestoreJob.Explain(problem) is { } known)
         {
             string fix = known.Fix.Length > 0 ? known.Fix : "correct the flags --statefulset-restore-*";
+            // The job names the flags of commands, which a pod lacks.
+            if (((string[])["--no-fence", "--copy", "--discard-later-writes"]).Any(flag => fix.Contains(flag, StringComparison.Ordinal)))
+                fix += ". In a pod, --statefulset-restore-copy takes the place of those flags, and needs a new --archive-url";
             string inChart = !RestoreSource.IsArchive(from) ? ""
                 : ". The chart has restore.at, restore.rev and restore.timeline; after a change of its values, delete the pods";
             throw new BootException($"cannot restore {Secrets.HideLogins(from)}: {known.Message}", fix + inChart, cause: problem);
@@ -118,6 +121,10 @@ internal sealed class PodRestore(
         RestoreReport report = await job.PrepareAsync(cancellationToken);
         ClusterAuthority? authority =
             certificates is null ? null : new CaChoice(clock) { Spare = certificates.ChooseCas(record) }.Choose(report.Setup).Authority;
+        if (await job.FenceAsync(cancellationToken) is [_, ..] fenced)
+            log.Info("fenced the old cluster", ("timelines", string.Join(',', fenced)));
+        foreach (string undone in job.Undone)
+            log.Warn(undone);
         // The record comes first. After a crash the pod repeats the restore, whereas data without its record would be another cluster's.
         record = record with { ClusterId = report.ClusterId, Authority = authority ?? record.Authority };
         await set.WriteRecordAsync(record, cancellationToken);

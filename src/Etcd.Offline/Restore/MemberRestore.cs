@@ -29,9 +29,8 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     public IReadOnlyCollection<ulong> Removed { get; set; } = [];
 
     /// <summary>Makes the database of a snapshot.</summary>
-    /// <returns>Its SHA-256.</returns>
     /// <exception cref="OfflineException">The snapshot is not sound.</exception>
-    public byte[] Copy(SnapshotFile snapshot, string snapshotPath, bool skipsHashCheck)
+    public SnapshotChecksum Copy(SnapshotFile snapshot, string snapshotPath, bool skipsHashCheck)
     {
         MemberChecksums.Verify(files, snapshotPath);
         SnapshotChecksum checksum = SnapshotCopy.Write(files, snapshot, draft.Database, skipsHashCheck, cancellationToken);
@@ -40,7 +39,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
             using BoltDatabase database = _databases.Write(draft.Database, FirstMapBytes);
             SnapshotCopy.CheckPages(database, snapshotPath, cancellationToken);
         }
-        return checksum.Computed;
+        return checksum;
     }
 
     /// <param name="source">For messages.</param>

@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Store.V2;
 
 namespace Etcd.Offline.Restore;
 
@@ -11,8 +12,8 @@ public sealed record RestoreRequest
     /// <summary>Read if <see cref="SnapshotPath"/> is <c>-</c>.</summary>
     public Stream? StandardInput { get; init; }
 
-    /// <summary>Not needed: an encrypted database is copied as it is, and the other files hold only the members. With keys a wrong one
-    /// shows here, and not at the member's start.</summary>
+    /// <summary>Needed only for v2 keys and for a log: an encrypted database is copied as it is. With keys a wrong one shows here, and
+    /// not at the member's start.</summary>
     public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Missing or empty.</summary>
@@ -34,6 +35,10 @@ public sealed record RestoreRequest
 
     /// <summary>Take a file without a checksum, or with a wrong one.</summary>
     public bool SkipsHashCheck { get; init; }
+
+    /// <summary>Gets the path of the copy of a file without a checksum, and applies the log beside the original. It returns the v2 store,
+    /// or null if there is no log.</summary>
+    public Func<string, V2Store?>? ApplyLog { get; init; }
 
     /// <summary>Address space to map the database into, in bytes; 0 for the default.</summary>
     public long InitialMapBytes { get; init; }

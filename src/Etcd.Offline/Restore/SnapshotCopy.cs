@@ -4,14 +4,21 @@ using Etcd.Foundation.Files;
 namespace Etcd.Offline.Restore;
 
 /// <summary>Makes a database file of a snapshot, and rejects one that is not sound.</summary>
-internal static class SnapshotCopy
+public static class SnapshotCopy
 {
-    public static SnapshotChecksum Write(
+    internal static SnapshotChecksum Write(
         IFileSystem files, SnapshotFile snapshot, string path, bool skipsHashCheck, CancellationToken cancellationToken)
     {
         using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
         files.RequireRoom(path, snapshot.LeastBytes);
         SnapshotChecksum checksum = snapshot.ReadInto(target, cancellationToken);
+        RequireChecksum(checksum, skipsHashCheck);
+        return checksum;
+    }
+
+    /// <exception cref="OfflineException">The checksum is missing or wrong.</exception>
+    public static void RequireChecksum(SnapshotChecksum checksum, bool skipsHashCheck)
+    {
         if (!checksum.IsPresent && !skipsHashCheck)
         {
             throw new OfflineException(
@@ -21,11 +28,10 @@ internal static class SnapshotCopy
         }
         if (checksum.FindMismatch() is { } mismatch && !skipsHashCheck)
             throw new OfflineException(mismatch, "the file has changed since it was saved: copy it again, or use another snapshot");
-        return checksum;
     }
 
     /// <summary>For a copy that no checksum vouches for.</summary>
-    public static void CheckPages(BoltDatabase database, string snapshotPath, CancellationToken cancellationToken)
+    internal static void CheckPages(BoltDatabase database, string snapshotPath, CancellationToken cancellationToken)
     {
         if (database.Check(cancellationToken) is { Count: > 0 } faults)
         {

@@ -7,6 +7,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
+using Etcd.Store.V2;
 using Etcd.Wal.Snapshots;
 
 namespace Etcd.Offline.Restore;
@@ -34,13 +35,12 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         using SnapshotFile snapshot = SnapshotFile.Open(files, request.SnapshotPath, request.StandardInput);
         MemberChecksums.Verify(files, request.SnapshotPath);
         using var draft = new DraftFolder(files, request.DataDirectory);
-        SnapshotCopy.Write(files, snapshot, draft.Folders.Database, request.SkipsHashCheck, cancellationToken);
-        if (BareDatabase.FindWarning(files, request.SnapshotPath) is { } warning)
-            log.Warn(warning);
+        V2Store v2 = Unpack(snapshot, draft.Folders.Database, cancellationToken);
         var cluster = new NewCluster(members);
         TakeOver(draft.Folders.Database, cluster, cancellationToken);
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
-        new SnapshotDirectory(files, draft.Folders.Snap) { Keys = request.Keys }.Save(new Snapshot(position, cluster.MakeV2Document()));
+        new SnapshotDirectory(files, draft.Folders.Snap) { Keys = request.Keys }
+            .Save(new Snapshot(position, cluster.MakeV2Document(v2, version: null)));
         cancellationToken.ThrowIfCancellationRequested();
         Finish(draft, members, position);
         log.Info("restored snapshot", Places());
@@ -76,11 +76,28 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
             throw new OfflineException($"wal-dir \"{elsewhere}\" exists", "the log goes into a directory that restore makes itself: name one that does not exist yet");
     }
 
+    /// <returns>The v2 store of the snapshot's cluster, or an empty one if that has no keys.</returns>
+    private V2Store Unpack(SnapshotFile snapshot, string path, CancellationToken cancellationToken)
+    {
+        SnapshotChecksum checksum = SnapshotCopy.Write(files, snapshot, path, request.SkipsHashCheck, cancellationToken);
+        if (request.SkipsHashCheck)
+        {
+            using BoltDatabase database = new OfflineDatabase(files, OfflineDatabase.DefaultLockTimeout, cancellationToken).Read(path);
+            SnapshotCopy.CheckPages(database, request.SnapshotPath, cancellationToken);
+        }
+        V2Store? v2 = SnapshotV2Keys.Take(files, path, request.Keys, request.SnapshotPath);
+        if (!checksum.IsPresent && request.ApplyLog?.Invoke(path) is { } replayed)
+        {
+            log.Info("applied the log beside the database; the other members must restore the same database and log");
+            v2 = replayed;
+        }
+        return v2 is { HasUserData: true } ? v2 : new V2Store();
+    }
+
     private void TakeOver(string path, NewCluster cluster, CancellationToken cancellationToken)
     {
-        using BoltDatabase database = new OfflineDatabase(files, OfflineDatabase.DefaultLockTimeout, cancellationToken).Write(path, request.InitialMapBytes);
-        if (request.SkipsHashCheck)
-            SnapshotCopy.CheckPages(database, request.SnapshotPath, cancellationToken);
+        using BoltDatabase database =
+            new OfflineDatabase(files, OfflineDatabase.DefaultLockTimeout, cancellationToken).Write(path, request.InitialMapBytes);
         UseKeyOf(database);
         log.Info("Trimming membership information from the backend...");
         cluster.TakeOver(database, request.RevisionBump == 0 ? null : Bump(NewCluster.LastRevision(database)));

@@ -24,22 +24,11 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
     /// <summary>All timelines of the archive, oldest first; empty if none is the survivor's.</summary>
     public IReadOnlyList<Timeline> Timelines { get; private init; } = [];
 
-    /// <exception cref="OfflineException">The survivor's cluster would not find a fence.</exception>
-    public static void RequireTimelineToFence(ArchiveComparison? archive)
-    {
-        if (archive?.Own is null)
-        {
-            throw new OfflineException(
-                "nothing was changed: --fence needs the archive that this cluster has written",
-                "name it with --archive-url. If there is none, repeat this without --fence, and keep the old members down yourself");
-        }
-    }
-
-    /// <returns>Null if the source names no archive.</returns>
+    /// <returns>Null if the source names no archive, or ignores it.</returns>
     /// <exception cref="OfflineException">The archive may have later writes, and they cannot be taken without the operator.</exception>
     public static async Task<ArchiveComparison?> MakeAsync(SurvivorSource source, IFileSystem files, CancellationToken cancellationToken)
     {
-        if (source.Archive is not { } store)
+        if (source is not { Archive: { } store, IgnoresArchive: false })
             return null;
         try
         {
@@ -48,6 +37,26 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         catch (ArchiveException failure)
         {
             throw Unreadable(failure);
+        }
+    }
+
+    /// <summary>Finds the timelines to fence in an archive whose data is ignored.</summary>
+    /// <exception cref="OfflineException">The archive cannot be read.</exception>
+    public static async Task<IReadOnlyList<Timeline>> FindTimelinesAsync(
+        SurvivorSource source, IFileSystem files, CancellationToken cancellationToken)
+    {
+        try
+        {
+            IReadOnlyList<Timeline> all = await Timeline.ReadAllAsync(source.Archive!, cancellationToken);
+            return FindOwn(source, source.Archive!, all, ClaimOf(source.Directory, files)) is { } own
+                ? [.. all.Where(each => each.Name.Number <= own.Name.Number)]
+                : [];
+        }
+        catch (Exception failure) when (failure is ArchiveException or OfflineException)
+        {
+            throw new OfflineException(
+                $"cannot fence the old cluster: {failure.Message}",
+                "make the archive available. Or add --no-fence, and keep the old members down yourself", failure);
         }
     }
 
@@ -122,10 +131,12 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         ulong clusterId = directory.Survivor!.ClusterId;
         var roles = new FenceRoles(clusterId);
         IReadOnlyList<Fence> fences = await Fences.FindAsync(store, clusterId, cancellationToken);
-        if (fences.LastOrDefault(each => !directory.Content!.Roles.Contains(roles.Lifted(each.Id))) is { } fence)
+        // A recovery of this survivor may have been interrupted after it wrote its fence.
+        IEnumerable<Fence> ofOthers = fences.Where(each => !OldClusterFence.IsOf(each, directory.Survivor.MemberId));
+        if (ofOthers.LastOrDefault(each => !directory.Content!.Roles.Contains(roles.Lifted(each.Id))) is { } fence)
         {
             throw Stop(
-                $"this cluster is fenced in timeline {fence.Timeline.Number}: a restore or recovery with --fence has replaced it, "
+                $"this cluster is fenced in timeline {fence.Timeline.Number}: a restore or recovery has replaced it, "
                 + "and a recovered cluster would take writes again",
                 "if the restored cluster runs, add this machine to it. To recover this data as a separate cluster, add --copy"
                 + (own is null ? "" : $". If the fence is a mistake, stop the restored cluster and add --timeline {own.Name.Number}"));

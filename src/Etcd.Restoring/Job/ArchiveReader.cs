@@ -28,9 +28,6 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
                 ArchiveError.Rejected, $"--point {source.Point} is not a point of {source.Store.Url}",
                 "copy the whole command from the output of the first member's restore");
         }
-        // The timeline that the other members have begun is written, as it should be.
-        if (context.Request is { RequiresSilentArchive: false, IsCopy: false })
-            ArchiveActivity.WarnIfRecent(_timelines.LastOrDefault(each => each.Name.Number != _pinned?.NextTimeline), context);
         _plan = await new RecoveryPlanner(source.Store, _timelines).PlanAsync(Moment, cancellationToken);
         try
         {

@@ -41,7 +41,8 @@ internal sealed record NewestSetup(StoredSetup Stored, ArchivedSetup Content)
         }
         catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
         {
-            context.Warn($"{damage.Message}; the CAs and settings in the archive are ignored");
+            context.LeaveUndone(
+                $"{damage.Message}; the CAs, clients and settings in the archive are ignored. Repeat each later `etcdctl client remove`");
             return null;
         }
 

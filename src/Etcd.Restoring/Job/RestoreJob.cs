@@ -1,5 +1,7 @@
 using Etcd.Archive;
+using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Encryption;
@@ -15,11 +17,12 @@ using Etcd.Store.Membership;
 namespace Etcd.Restoring.Job;
 
 /// <summary>Makes a member of a new cluster from an archive, a snapshot or a stopped member (docs/adr/0071-one-restore.md).</summary>
-/// <remarks><see cref="PrepareAsync"/> builds a draft and changes nothing else. <see cref="Complete"/> puts the draft in place. Disposing
-/// of the job before that deletes the draft. Only a fence is written to an archive. Its methods block, and have one caller.</remarks>
+/// <remarks><see cref="PrepareAsync"/> builds a draft and changes nothing else. <see cref="FenceAsync"/> stops the old cluster, and
+/// <see cref="Complete"/> puts the draft in place. Disposing of the job before that deletes the draft. Only a fence is written to an
+/// archive. Its methods block, and have one caller.</remarks>
 internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, Keyring keys, TimeProvider clock) : IDisposable
 {
-    private readonly List<string> _warnings = [];
+    private readonly List<string> _warnings = [], _undone = [];
     private ISourceReader? _reader;
     private ArchivedSetup? _setup;
     private MemberReplacement? _replacement;
@@ -30,6 +33,9 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
     public Action<string>? Warned { get; init; }
 
     public IProgress<ArchiveProgress>? Progress { get; init; }
+
+    /// <summary>The parts of the job that could not be done, each with what the operator must do instead.</summary>
+    public IReadOnlyList<string> Undone => _undone;
 
     /// <summary>The folder with the data that a prepared job replaces; null if there is none.</summary>
     public string? OldMember => _replacement?.OldMember;
@@ -50,7 +56,7 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
     /// <summary>Opens the source, and writes nothing. Only a caller that must clear the data directory first needs to call it.</summary>
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
-        _reader = request.Source.NewReader(new RestoreContext(request, files, keys, clock, Warn, Progress));
+        _reader = request.Source.NewReader(new RestoreContext(request, files, keys, clock, Warn, Progress) { LeaveUndone = _undone.Add });
         _setup = await _reader.OpenAsync(cancellationToken);
         request.CheckSetup?.Invoke(_setup);
     }
@@ -68,20 +74,16 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
             CompareRevisions(old, data);
         if (request.CheckOldMembersAsync is { } check)
             await check(data.Content.Members, cancellationToken);
-        if (request is { RequiresSilentArchive: true, IsCopy: false } && data.Timelines is [var first, ..])
-            await ArchiveActivity.RequireSilenceAsync(first.Reader.Store, data.Timelines, opened, clock, cancellationToken);
 
         IReadOnlyList<StoredMember> members = request.Members.Choose(data);
         IEnumerable<ulong> replaced = request.KeepsMemberCertificates ? [] : data.Content.Members.Select(static member => member.Id);
         restore.Removed = [.. data.Content.Removed.Union(replaced).Except(members.Select(static member => member.Id))];
         restore.ClusterId = data.ClusterId;
         MemberMetadata ids = restore.Write(members, request.Members.OwnName, data.RaisedRevision, data.V2, data.Content.Version);
-        if (request.FencesOldCluster)
+        if (!request.IsCopy)
         {
-            Invariant.Holds(data.Timelines.Count > 0 && !request.IsCopy, "only an archive's successor can fence");
             string own = $"{request.Members.OwnName} at {members.Single(member => member.Id == ids.NodeId).PeerUrls[0]}";
-            _unwrittenFence = new OldClusterFence(data.Timelines, ids.ClusterId, own, keys, Warn);
-            data = data with { Claim = data.Claim! with { After = Claim.CodeOfFenced(data.Timelines[^1].Name) } };
+            data = await PrepareSuccessionAsync(data, ids.ClusterId, own, opened, cancellationToken);
         }
         // Without a claim, a cluster writes only to an archive that is empty.
         if (!request.IsCopy)
@@ -91,7 +93,7 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         return new RestoreReport(ids.ClusterId, ids.NodeId, data, _setup, _warnings);
     }
 
-    /// <summary>Writes the fence, if the request asks for one. It cannot be taken back, so it is the last step before
+    /// <summary>Writes the fence, if there is a cluster to stop. It cannot be taken back, so it is the last step before
     /// <see cref="Complete"/>.</summary>
     /// <returns>The numbers of the fenced timelines.</returns>
     public async Task<IReadOnlyList<int>> FenceAsync(CancellationToken cancellationToken)
@@ -123,6 +125,54 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         Warned?.Invoke(warning);
     }
 
+    /// <summary>Checks that the clusters of the archive can be replaced, and prepares their fence.</summary>
+    /// <param name="opened">The timestamp at which the timelines were read.</param>
+    private async Task<SourceData> PrepareSuccessionAsync(
+        SourceData data, ulong clusterId, string own, long opened, CancellationToken cancellationToken)
+    {
+        // Members that were restored before this one may run already.
+        bool IsReplaced(Timeline timeline) => timeline.Name.ClusterId != clusterId;
+        Timeline[] replaced = [.. data.Timelines.Where(IsReplaced)];
+        if (replaced.Length == 0)
+        {
+            return request.Fencing != Fencing.Required || data.Timelines.Count > 0 ? data : throw new OfflineException(
+                "nothing was changed: --fence needs the archive that the old cluster has written",
+                "give that archive's URL. If there is none, repeat this without --fence, and keep the old members down yourself");
+        }
+        // The restore that printed the point has done all this.
+        if (request.Source is ArchiveMoment { Point: not null })
+            return data;
+        if (request.Source is SnapshotSource)
+            await CompareSnapshotAsync(data, replaced[^1], clusterId, cancellationToken);
+        if (!request.AssumesSilentArchive)
+            await ArchiveActivity.RequireSilenceAsync(replaced, IsReplaced, opened, clock, cancellationToken);
+        if (request.Fencing == Fencing.None)
+            return data;
+        string id = OldClusterFence.NewId(data.FenceOwner ?? clusterId, clock);
+        _unwrittenFence = new OldClusterFence(replaced, id, own, keys, _undone.Add);
+        return data with { Claim = data.Claim! with { After = Claim.CodeOfFenced(replaced[^1].Name) } };
+    }
+
+    private async Task CompareSnapshotAsync(SourceData data, Timeline newest, ulong clusterId, CancellationToken cancellationToken)
+    {
+        (IObjectStore archive, long revision) = (newest.Reader.Store, newest.Head.Mark.Revision);
+        if (revision > data.Content.Revision && !request.DiscardsLaterWrites)
+        {
+            throw new OfflineException(
+                $"the snapshot ends at revision {data.Content.Revision}, and the archive {archive.Url} at revision {revision}",
+                "to keep the later writes and removals of clients, restore from that URL in place of the file. "
+                + "To lose them, add --discard-later-writes");
+        }
+        // The same snapshot gives the same cluster id each time.
+        if (await Fences.FindAsync(archive, clusterId, cancellationToken) is [_, ..])
+        {
+            long highest = RestorePoint.HighestRevisionOf(data.Timelines);
+            throw new OfflineException(
+                $"this snapshot was restored before as cluster {clusterId:x}, which a later restore has fenced",
+                $"restore all members, the first one with --bump-revision {RestorePoint.Raise(highest, RestorePoint.UsualBump)}");
+        }
+    }
+
     private void CompareRevisions(long old, SourceData data)
     {
         // Clients that saw a higher revision would miss every change up to it.
@@ -134,12 +184,15 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
                 $"this member's present data has revision {old}, and the restored cluster would continue at {data.RaisedRevision}",
                 $"{ifJoined}restore all members, the first one with --bump-revision {RestorePoint.Raise(old, RestorePoint.UsualBump)}");
         }
+        // An operator who names a moment gives up what follows it. A point is not a choice if it is the archive's end.
+        bool wantsNewest = request.Source is ArchiveMoment { Moment: { Revision: null, Time: null, Timeline: null } }
+            && data.Content.Revision >= data.Plan!.Timeline.Head.Mark.Revision;
         // A round revision is that of an earlier restore, after which nothing was written.
-        if (request.Source is ArchiveMoment { Point: null, Moment: { Revision: null, Time: null, Timeline: null } }
-            && old > data.Content.Revision && old % RestorePoint.UsualBump != 0)
+        if (wantsNewest && old > data.Content.Revision && old % RestorePoint.UsualBump != 0 && !request.DiscardsLaterWrites)
         {
-            Warn($"the archive ends at revision {data.Content.Revision}, and this member's old data at revision {old}. "
-                + "To keep those later writes, move the old data back before you start the member, and use `etcdutl recover`");
+            throw new OfflineException(
+                $"the archive ends at revision {data.Content.Revision}, and this member's old data at revision {old}",
+                "to keep those later writes, run `etcdutl recover` on this member instead. To lose them, add --discard-later-writes");
         }
     }
 }

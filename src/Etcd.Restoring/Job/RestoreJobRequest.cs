@@ -3,6 +3,18 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Restoring.Job;
 
+/// <summary>Whether a restore stops the clusters that it replaces. A copy never does.</summary>
+internal enum Fencing
+{
+    /// <summary>They are fenced if the source has an archive that they have written.</summary>
+    IfArchived,
+
+    /// <summary>The restore fails if it has no such archive.</summary>
+    Required,
+
+    None,
+}
+
 /// <summary>What a <see cref="RestoreJob"/> is to do. Each difference between its callers is a field here or in the source.</summary>
 internal sealed record RestoreJobRequest(RestoreSource Source, string DataDirectory, NewMembers Members)
 {
@@ -12,7 +24,7 @@ internal sealed record RestoreJobRequest(RestoreSource Source, string DataDirect
     /// <summary>The revision rises by at least this much.</summary>
     public long Bump { get; init; } = RestorePoint.UsualBump;
 
-    /// <summary>The new cluster runs beside the original. It gets no claim on the archive, which the original may still write.</summary>
+    /// <summary>The new cluster runs beside the original. It fences nothing, and gets no claim on the archive.</summary>
     public bool IsCopy { get; init; }
 
     /// <summary>The old members' ids are not marked as removed, because the new members use certificates that carry those ids.</summary>
@@ -24,12 +36,13 @@ internal sealed record RestoreJobRequest(RestoreSource Source, string DataDirect
     /// <summary>The data that is replaced is of the same cluster, so the source must fit its timeline and its revision.</summary>
     public bool ComparesOldData { get; init; }
 
-    /// <summary>Watches the source archive for up to 15 s, and fails if it grows. Otherwise a recent write only causes a warning.</summary>
-    public bool RequiresSilentArchive { get; init; }
+    /// <summary>The restore goes on although the old data, or the archive beside a snapshot, has later writes than the source.</summary>
+    public bool DiscardsLaterWrites { get; init; }
 
-    /// <summary>The old cluster is to stop taking writes if it returns. The source must have an archive, and the caller runs
-    /// <see cref="RestoreJob.FenceAsync"/> before it completes the job.</summary>
-    public bool FencesOldCluster { get; init; }
+    /// <summary>The old cluster has stopped, so its archive is not watched for up to 15 s. For callers whose clock stands still.</summary>
+    public bool AssumesSilentArchive { get; init; }
+
+    public Fencing Fencing { get; init; }
 
     /// <summary>Gets the source's set-up, or null, before any data is read. It throws to reject the source, as for missing CAs.</summary>
     public Action<ArchivedSetup?>? CheckSetup { get; init; }

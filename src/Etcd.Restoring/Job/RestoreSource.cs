@@ -37,7 +37,10 @@ internal sealed record SnapshotSource(string Path) : RestoreSource
 
     public bool SkipsHashCheck { get; init; }
 
-    /// <summary>The cluster's archive, if it has one. The restore warns if the archive has later writes.</summary>
+    /// <summary>A member's database is restored without the log beside it.</summary>
+    public bool IgnoresLog { get; init; }
+
+    /// <summary>The cluster's archive, if it has one. It gets the fence, and is compared with the snapshot.</summary>
     public IObjectStore? Archive { get; init; }
 
     public override ISourceReader NewReader(RestoreContext context) => new SnapshotReader(this, context);
@@ -51,6 +54,9 @@ internal sealed record SurvivorSource(SurvivorDirectory Directory) : RestoreSour
 
     /// <summary>The cluster's archive, whose data is used if it is ahead of the member. Null consults no archive.</summary>
     public IObjectStore? Archive { get; init; }
+
+    /// <summary><see cref="Archive"/> only gets the fence, and its data is neither compared nor used.</summary>
+    public bool IgnoresArchive { get; init; }
 
     /// <summary>The number of the cluster's timeline in <see cref="Archive"/>, if the operator has named it.</summary>
     public int? Timeline { get; init; }

@@ -1,53 +1,65 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Offline;
-using Etcd.Offline.Restore;
 using Etcd.Protocol.Joining;
 using Etcd.Store.AtRest;
 using Etcd.Store.V2;
 
 namespace Etcd.Restoring.Job;
 
-/// <summary>Reads a snapshot file, and warns if the cluster's archive has later writes.</summary>
+/// <summary>Reads a snapshot file, or a member's database with its log, and finds the timelines of the cluster's archive.</summary>
 internal sealed class SnapshotReader(SnapshotSource source, RestoreContext context) : ISourceReader, IDisposable
 {
     private SnapshotFile? _file;
+    private IReadOnlyList<Timeline> _timelines = [];
 
-    public Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
+    public async Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
     {
         _file = SnapshotFile.Open(context.Files, source.Path, source.StandardInput);
-        return Task.FromResult<ArchivedSetup?>(null);
+        if (source.Archive is { } archive && !context.Request.IsCopy)
+            await ReadTimelinesAsync(archive, cancellationToken);
+        return null;
     }
 
-    public async Task<SourceData> ReadAsync(Draft draft, CancellationToken cancellationToken)
+    public Task<SourceData> ReadAsync(Draft draft, CancellationToken cancellationToken)
     {
-        string hash = Convert.ToHexStringLower(draft.Restore.Copy(_file!, source.Path, source.SkipsHashCheck));
-        StoredContent content = draft.Restore.ReadContent(source.Path);
+        SnapshotChecksum checksum = draft.Restore.Copy(_file!, source.Path, source.SkipsHashCheck);
+        string hash = Convert.ToHexStringLower(checksum.Computed), replayed = "";
+        V2Store? v2 = SnapshotV2Keys.Take(context.Files, draft.Database, context.Keys, source.Path);
+        StoredContent content;
+        if (!checksum.IsPresent && !source.IgnoresLog
+            && LogBeside.Replay(context.Files, source.Path, draft.Database, context.Keys, context.Clock, cancellationToken) is { } state)
+        {
+            (v2, replayed) = (state.V2, $" {state.Index}");
+            content = draft.Close(state, later: null).Content;
+        }
+        else
+        {
+            content = draft.Restore.ReadContent(source.Path);
+        }
         long raised = RestorePoint.Raise(content.Revision, context.Request.Bump);
-        if (BareDatabase.FindWarning(context.Files, source.Path) is { } warning)
-            context.Warn(warning);
-        if (source.Archive is { } archive)
-            await CompareAsync(archive, content.Revision, raised, cancellationToken);
-        return new SourceData(content, new V2Store(), raised, $"restore {hash} {raised}", $"snapshot {hash[..12]}");
+        string origin = $"snapshot {hash[..12]}{(replayed.Length > 0 ? " and the log beside it" : "")}";
+        return Task.FromResult(
+            new SourceData(content, v2 ?? new V2Store(), raised, $"restore {hash} {raised}{replayed}", origin) { Timelines = _timelines });
     }
 
     public void Dispose() => _file?.Dispose();
 
-    /// <summary>Only warns, because the operator has chosen this snapshot, and the archive keeps its later moments.</summary>
-    private async Task CompareAsync(IObjectStore archive, long revision, long raised, CancellationToken cancellationToken)
+    private async Task ReadTimelinesAsync(IObjectStore archive, CancellationToken cancellationToken)
     {
         try
         {
-            if (await Timeline.ReadAllAsync(archive, cancellationToken) is [.., { Spans: [.., { To: var end }] }]
-                && end.Revision > revision && end.Revision != raised)
-            {
-                context.Warn($"the snapshot ends at revision {revision}, and the archive {archive.Url} at revision {end.Revision}. "
-                    + "To keep the later writes and removals of clients, restore from that URL in place of the file");
-            }
+            _timelines = await Timeline.ReadAllAsync(archive, cancellationToken);
         }
         catch (ArchiveException failure)
         {
-            context.Warn($"cannot tell whether the archive has later writes than the snapshot: {failure.Message}");
+            if (context.Request is { DiscardsLaterWrites: true, Fencing: Fencing.None })
+                return;
+            throw new OfflineException(
+                $"the archive may have later writes than the snapshot, and cannot be read: {failure.Message}",
+                $"{failure.FixForReader}. To go on without the archive, add --discard-later-writes --no-fence, "
+                + "and keep the old cluster down yourself",
+                failure);
         }
     }
 }

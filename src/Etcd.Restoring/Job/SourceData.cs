@@ -25,8 +25,11 @@ internal sealed record SourceData(StoredContent Content, V2Store V2, long Raised
     /// <summary>The replay that gave the data; null unless the data is from an archive.</summary>
     public RecoveryPlan? Plan { get; init; }
 
-    /// <summary>All timelines of the source archive when it was opened, oldest first.</summary>
+    /// <summary>The timelines of the old cluster's archive when it was opened, oldest first.</summary>
     public IReadOnlyList<Timeline> Timelines { get; init; } = [];
+
+    /// <summary>The id with which the fence's id begins; null for the new cluster's.</summary>
+    public ulong? FenceOwner { get; init; }
 
     /// <summary>The point with which another member restores the same state; null unless the source is an archive.</summary>
     public string? Point { get; init; }

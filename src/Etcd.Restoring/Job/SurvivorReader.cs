@@ -1,5 +1,6 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
@@ -18,12 +19,14 @@ internal sealed class SurvivorReader(SurvivorSource source, RestoreContext conte
 
     private ArchiveComparison? _archive;
     private NewestSetup? _setup;
+    private IReadOnlyList<Timeline> _timelines = [];
 
     public async Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
     {
         _archive = await ArchiveComparison.MakeAsync(source, context.Files, cancellationToken);
-        if (context.Request.FencesOldCluster)
-            ArchiveComparison.RequireTimelineToFence(_archive);
+        _timelines = source is { IgnoresArchive: true, Archive: not null }
+            ? await ArchiveComparison.FindTimelinesAsync(source, context.Files, cancellationToken)
+            : _archive?.Timelines ?? [];
         if (_archive?.Own is { } own && !context.Request.RevivesClients)
             _setup = await ExplainAsync(NewestSetup.FindAsync(own, [], context, cancellationToken));
         return _setup?.Content;
@@ -53,7 +56,8 @@ internal sealed class SurvivorReader(SurvivorSource source, RestoreContext conte
             ClusterId = id,
             Index = index,
             Plan = _archive?.Plan,
-            Timelines = _archive?.Timelines ?? [],
+            Timelines = _timelines,
+            FenceOwner = survivor.MemberId,
             LaterClients = later,
         };
     }

@@ -25,8 +25,6 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
     public ConfState ConfState { get; } = new() { Voters = [.. members.Select(static member => member.Id)] };
 
     /// <summary>The members as the v2 store has them: etcd up to 3.5 believes only this.</summary>
-    public byte[] MakeV2Document() => MakeV2Document(new V2Store(), version: null);
-
     /// <param name="store">Of the other cluster. Its keys and users stay, and its members are replaced.</param>
     /// <param name="version">The cluster version to begin with; null lets the members decide.</param>
     public byte[] MakeV2Document(V2Store store, ClusterVersion? version)

@@ -15,6 +15,7 @@ public sealed class SharedSettingsTests
         "socket-reuse-port", "socket-reuse-address", "raft-read-timeout", "raft-write-timeout", "memory-limit", "memory-mlock",
         "initial-advertise-peer-urls", "initial-cluster", "initial-cluster-state", "initial-cluster-token", "advertise-client-urls",
         "next-cluster-version-compatible", "downgrade-check-time", "statefulset", "statefulset-restore-from", "statefulset-restore-at",
+        "statefulset-restore-copy",
         "statefulset-restore-rev", "statefulset-restore-timeline", "discovery", "discovery-fallback", "discovery-proxy", "discovery-srv",
         "statefulset-separate-copy", "statefulset-password-urls", "moved-from", "leader-priority",
         "discovery-srv-name", "discovery-endpoints", "discovery-token", "discovery-dial-timeout", "discovery-request-timeout",

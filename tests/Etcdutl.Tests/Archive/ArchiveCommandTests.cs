@@ -69,12 +69,13 @@ public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisp
         ToolResult result = (await Tool.RunAsync("archive", "export", archive.Url, Snapshot)).Succeeded();
 
         Assert.Contains($"revision {archive.Late} of timeline 1", result.Output, StringComparison.Ordinal);
-        Assert.Contains("warning: the keys of the v2 API are left out", result.Error, StringComparison.Ordinal);
         byte[] content = File.ReadAllBytes(Snapshot);
         Assert.Equal(SHA256.HashData(content.AsSpan(..^32)), content[^32..]);
         Assert.DoesNotContain(RecordedArchive.Secret, Encoding.Latin1.GetString(content), StringComparison.Ordinal);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Snapshot));
         Assert.Equal([Snapshot], Directory.GetFileSystemEntries(_folder.Path));
+        ToolResult restored = await Tool.RunAsync("restore", Snapshot, "--data-dir", _folder.Combine("data"));
+        Assert.Contains("v2 keys   kept", restored.Succeeded().Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -35,7 +35,9 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
     [InlineData("check v2store --data-dir DATA", "detected custom content in v2store")]
     [InlineData("backup --data-dir DATA --backup-dir OUT", "")]
     [InlineData("restore SNAPSHOT --data-dir OUT --name default", Marker)]
-    [InlineData("restore ARCHIVE --data-dir OUT --name default", "v2 keys   kept")]
+    [InlineData("restore SNAPSHOT --data-dir OUT --name default", "v2 keys   kept")]
+    [InlineData("snapshot restore SNAPSHOT --data-dir OUT", "restored snapshot")]
+    [InlineData("restore ARCHIVE --data-dir OUT --name default --copy", "v2 keys   kept")]
     [InlineData("recover DATA --data-dir OUT --yes", "v2 keys   kept")]
     [InlineData("archive export ARCHIVE OUT", "revision 3")]
     [InlineData("archive verify ARCHIVE", "no damage found")]
@@ -61,7 +63,6 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
     [InlineData("list-bucket DATA")]
     [InlineData("dump db DATA members")]
     [InlineData("bbolt check SNAPSHOT")]
-    [InlineData("snapshot restore SNAPSHOT --data-dir OUT")]
     [InlineData("archive list ARCHIVE")]
     [InlineData("archive verify ARCHIVE --skip-replay")]
     public async Task Command_ThatNeedsNoKey_WorksWithout(string line)
@@ -79,7 +80,7 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
         await File.WriteAllTextAsync(
             settings, $"ETCD_DATA_DIR={data}\nETCD_ENCRYPTION_KEY={member.Key.Split('=')[1]}\n", TestContext.Current.CancellationToken);
         member.CopyTo(_folder);
-        (await Tool.RunAsync("restore", member.Archive, "--env-file", settings)).Succeeded();
+        (await Tool.RunAsync("restore", member.Archive, "--env-file", settings, "--no-fence")).Succeeded();
         Assert.Empty(FilesWithMarker(data));
         await AssertServesAsync(EtcdProgram.Ours, data, member.Key);
     }

@@ -25,6 +25,11 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
 
     private string Data { get => field ??= StaleSurvivor.Copy(lost.Stale, _folder.Combine("data")); set; }
 
+    /// <summary>A copy of the archive, because a recovery writes its fence there.</summary>
+    private string Url => field ??= "file://" + StaleSurvivor.Copy(lost.Archive, _folder.Combine("own-archive"));
+
+    private string EarlyUrl => field ??= "file://" + StaleSurvivor.Copy(lost.EarlyArchive, _folder.Combine("early-archive"));
+
     public void Dispose() => _folder.Dispose();
 
     [Theory]
@@ -35,7 +40,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     {
         string settings = _folder.Combine("etcd.service");
         File.WriteAllText(
-            settings, text.Replace("{data}", Data, StringComparison.Ordinal).Replace("{url}", lost.Url, StringComparison.Ordinal));
+            settings, text.Replace("{data}", Data, StringComparison.Ordinal).Replace("{url}", Url, StringComparison.Ordinal));
 
         string said = (await Tool.RunAsync("recover", flag, settings, "--yes")).Succeeded().Output;
 
@@ -48,7 +53,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     {
         AppendEmptyEntries(commits: false);
 
-        (await Tool.RunAsync(new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = lost.Url }, "recover", Data, "--yes")).Succeeded();
+        (await Tool.RunAsync(new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = Url }, "recover", Data, "--yes")).Succeeded();
 
         Assert.True(await HasLateKeyAsync());
     }
@@ -58,7 +63,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     {
         Data = StaleSurvivor.Copy(lost.Fresh, _folder.Combine("data"));
 
-        await RecoverAsync("has no write that this survivor lacks", "--archive-url", lost.EarlyUrl);
+        await RecoverAsync("has no write that this survivor lacks", "--archive-url", EarlyUrl);
 
         Assert.True(await HasLateKeyAsync());
     }
@@ -66,7 +71,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     [Fact]
     public async Task Recover_ACopy_NeitherReadsTheArchiveNorClaimsIt()
     {
-        await RecoverAsync("stays the original's", "--copy", "--archive-url", lost.Url);
+        await RecoverAsync("stays the original's", "--copy", "--archive-url", Url);
 
         Assert.False(await HasLateKeyAsync());
         Assert.False(File.Exists(Path.Combine(Data, "member", Claim.FileName)));
@@ -82,10 +87,10 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         await AssertStopsAsync("is mounted. To go on", $"--archive-url=file://{_folder.Combine("missing")}");
         await AssertStopsAsync("is empty", $"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("empty")).FullName}");
         await AssertStopsAsync("was altered", $"--archive-url=file://{damaged}");
-        await AssertStopsAsync("has no timeline 7", "--archive-url", lost.Url, "--timeline=7");
+        await AssertStopsAsync("has no timeline 7", "--archive-url", Url, "--timeline=7");
         AppendEmptyEntries(commits: true);
-        await AssertStopsAsync("have different writes", "--archive-url", lost.Url);
-        await AssertStopsAsync("add --copy", "--archive-url", lost.Url);
+        await AssertStopsAsync("have different writes", "--archive-url", Url);
+        await AssertStopsAsync("add --copy", "--archive-url", Url);
 
         await RecoverAsync("not compared", "--ignore-archive");
         Assert.False(await HasLateKeyAsync());
@@ -108,7 +113,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
 
         Assert.Contains("was interrupted", (await Tool.RunAsync("recover", Data)).Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(Data, "member")));
-        await RecoverAsync("Recovered revision", "--archive-url", lost.Url);
+        await RecoverAsync("Recovered revision", "--archive-url", Url);
 
         Assert.True(await HasLateKeyAsync());
     }
@@ -151,17 +156,23 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     }
 
     [Fact]
-    public async Task Restore_NewerDataIsInTheArchiveOrInTheMember_Warns()
+    public async Task Restore_NewerDataIsInTheArchiveOrInTheMember_StopsUntilItIsDiscarded()
     {
         string fresh = StaleSurvivor.Copy(lost.Fresh, _folder.Combine("fresh"));
-        var variables = new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = lost.Url, ["ETCD_DATA_DIR"] = _folder.Combine("new") };
+        var variables = new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = Url, ["ETCD_DATA_DIR"] = _folder.Combine("new") };
+        string[] snapshot = ["restore", $"{Data}/member/snap/db", "--skip-hash-check"];
+        string[] archive = ["restore", EarlyUrl, "--data-dir", fresh];
+        string[] before = RecoverCommandTests.Listing(fresh);
 
-        ToolResult ofSnapshot = await Tool.RunAsync(variables, "restore", $"{Data}/member/snap/db", "--skip-hash-check");
-        ToolResult ofArchive = await Tool.RunAsync("restore", lost.EarlyUrl, "--data-dir", fresh);
+        ToolResult ofSnapshot = await Tool.RunAsync(variables, snapshot), ofArchive = await Tool.RunAsync(archive);
 
-        Assert.Contains($"the archive {lost.Url} at revision 3", ofSnapshot.Succeeded().Error, StringComparison.Ordinal);
-        Assert.Contains("writes that are only in its log", ofSnapshot.Error, StringComparison.Ordinal);
-        Assert.Contains("old data at revision 3", ofArchive.Succeeded().Error, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (ofSnapshot.ExitCode, ofArchive.ExitCode));
+        Assert.Matches($"(?s)the archive {Url} at revision 3.*--discard-later-writes", ofSnapshot.Error);
+        Assert.Matches("(?s)old data at revision 3.*--discard-later-writes", ofArchive.Error);
+        Assert.Equal(before, RecoverCommandTests.Listing(fresh));
+        (await Tool.RunAsync([.. archive, "--discard-later-writes"])).Succeeded();
+        ofSnapshot = await Tool.RunAsync(variables, [.. snapshot, "--discard-later-writes"]);
+        Assert.Contains("fence     set for timeline 1", ofSnapshot.Succeeded().Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -176,22 +187,45 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     }
 
     [Fact]
-    public async Task Recover_WithFence_FencesTheOldCluster_OnlyAfterTheConfirmation()
+    public async Task Recover_FencesTheOldCluster_OnlyAfterTheConfirmation()
     {
         string archive = StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive"));
         string fence = Path.Combine(archive, new ObjectNames(1).Fence);
-        await Tool.RunAsync("recover", Data, "--fence", $"--archive-url=file://{archive}");
+        await Tool.RunAsync("recover", Data, $"--archive-url=file://{archive}");
         Assert.False(File.Exists(fence));
 
-        await RecoverAsync("fence     set for timeline 1", "--fence", $"--archive-url=file://{archive}");
+        await RecoverAsync("fence     set for timeline 1", $"--archive-url=file://{archive}");
 
         Assert.True(File.Exists(fence));
         Assert.Equal("1-fenced", Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member"))?.After);
     }
 
+    [Fact]
+    public async Task Recover_IgnoringTheArchive_StillFences_OrStopsUntilItIsToldNotTo()
+    {
+        string missing = $"--archive-url=file://{_folder.Combine("missing")}";
+        ToolResult unfenced = await Tool.RunAsync("recover", Data, "--yes", "--ignore-archive", missing);
+        Assert.Equal(1, unfenced.ExitCode);
+        Assert.Contains("--no-fence", unfenced.Error, StringComparison.Ordinal);
+
+        await RecoverAsync("fence     set for timeline 1", "--ignore-archive", "--archive-url", Url);
+
+        Assert.False(await HasLateKeyAsync());
+        await RecoverAsync("Recovered revision", "--ignore-archive", "--no-fence", missing);
+    }
+
+    [Fact]
+    public async Task Recover_AfterItsOwnFence_CanBeRepeated()
+    {
+        await RecoverAsync("fence     set for timeline 1", "--archive-url", Url);
+        Data = StaleSurvivor.Copy(lost.Stale, _folder.Combine("as-before"));
+
+        await RecoverAsync("fence     set for timeline 1", "--archive-url", Url);
+    }
+
     [Theory]
     [InlineData("--copy", "--fence cannot be used with")]
-    [InlineData("--ignore-archive", "--fence cannot be used with")]
+    [InlineData("--no-fence", "--fence cannot be used with")]
     [InlineData("--archive-url=", "--fence needs the archive")]
     public async Task Recover_WithFenceAndNoArchive_ChangesNothing(string flag, string reason)
     {
@@ -212,6 +246,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         ToolResult preview = await Tool.RunAsync("recover", Data, "--ignore-archive");
 
         Assert.Matches("(?s)repeat each later `etcdctl client remove`.*warning    this cluster is fenced", preview.Output);
+        Assert.Contains("add --copy", (await Tool.RunAsync("recover", Data, "--ignore-archive", "--yes")).Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -179,8 +179,9 @@ public sealed class RecoverCommandTests : IDisposable
         foreach (string file in Directory.GetFiles(Path.Combine(m2, "member", "snap"), files))
             File.WriteAllBytes(file, [.. File.ReadAllBytes(file).Select(static (value, at) => at > 20 ? (byte)0x55 : value)]);
         string[] damaged = Listing(m2);
+        await AssertRejectedAsync("add --discard-later-writes", "recover", m1, m2, "--yes");
 
-        ToolResult result = (await Tool.RunAsync("recover", m1, m2, "--yes")).Succeeded();
+        ToolResult result = (await Tool.RunAsync("recover", m1, m2, "--yes", "--discard-later-writes")).Succeeded();
 
         Assert.StartsWith($"warning: {m2} ", result.Error, StringComparison.Ordinal);
         Assert.Contains("m1 has the freshest log", result.Output, StringComparison.Ordinal);
@@ -266,8 +267,11 @@ public sealed class RecoverCommandTests : IDisposable
             (Claim.Restored with { Timeline = new TimelineName(1, "id", 1) }).Write(RealFileSystem.Instance, Path.Combine(data, "member"));
 
         await AssertRejectedAsync("add --archive-url URL", "recover", m1, "--yes");
+        await AssertRejectedAsync("add --no-fence", "recover", m1, m2, "--yes");
 
-        Assert.Contains("not compared", (await Tool.RunAsync("recover", m1, m2, "--yes")).Succeeded().Output, StringComparison.Ordinal);
+        ToolResult result = await Tool.RunAsync("recover", m1, m2, "--yes", "--no-fence");
+
+        Assert.Contains("not compared", result.Succeeded().Output, StringComparison.Ordinal);
     }
 
     // etcd 3.5 does not store a promotion in its database. Counted by that, one of three voters would be one of two, and lose nothing.

@@ -20,7 +20,7 @@ public sealed class StaleSurvivor : IAsyncLifetime
     public string Archive => _source.Archive;
 
     /// <summary>The archive as it was before <see cref="LateKey"/> was written.</summary>
-    public string EarlyUrl => "file://" + _source.Folder.Combine("early");
+    public string EarlyArchive => _source.Folder.Combine("early");
 
     public static string Copy(string from, string to)
     {

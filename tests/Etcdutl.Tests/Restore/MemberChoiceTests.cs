@@ -43,11 +43,13 @@ public sealed class MemberChoiceTests
     [InlineData("x", null, null, 1, false)]
     [InlineData("x", $"{A},{X}", null, 3, false)]
     [InlineData("a", null, null, 3, false)]
-    public void Warning_IsForAClusterThatShrinksToOneUnasked(string name, string? listed, string? given, int voters, bool warns)
+    public void Cluster_ThatShrinksToOneUnasked_IsRejected(string name, string? listed, string? given, int voters, bool isRejected)
     {
         (RestoredMember member, StoredMember[] old) = (Member(name, listed, joins: false), s_old[..voters]);
 
-        Assert.Equal(warns, MemberChoice.FindWarning(member, given, old, MemberChoice.Choose(member, given, old)) is not null);
+        InitialCluster chosen = MemberChoice.Choose(member, given, old);
+
+        Assert.Equal(isRejected, Record.Exception(() => MemberChoice.RejectLoneMember(member, given, old, chosen)) is OfflineException);
     }
 
     private static StoredMember Old(string name) => new(1) { Name = name, PeerUrls = [$"http://{name}:1"] };

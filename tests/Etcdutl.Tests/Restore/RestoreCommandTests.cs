@@ -20,13 +20,20 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
 {
     private const string Two = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380";
 
-    private readonly TempDirectory _folder = new();
+    private readonly TempDirectory _folder = new(), _copies = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     private string Data => _folder.Combine("data");
 
-    public void Dispose() => _folder.Dispose();
+    /// <summary>A copy of the archive, because a restore writes its fence there.</summary>
+    private string Url => field ??= "file://" + archive.CopyTo(_copies);
+
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _copies.Dispose();
+    }
 
     [Fact]
     public async Task Restore_Archive_ServesItsContentInANewClusterAndThenRejectsARestore()
@@ -34,13 +41,13 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         string wal = _folder.Combine("wal"), settings = _folder.Combine("etcd.yaml");
         File.WriteAllText(settings, $"name: a\ndata-dir: {Data}\nwal-dir: {wal}\ninitial-cluster-state: existing\n");
 
-        string report = (await Tool.RunAsync("restore", archive.Url, "--config-file", settings)).Succeeded().Output;
+        string report = (await Tool.RunAsync("restore", Url, "--config-file", settings)).Succeeded().Output;
 
         Assert.Contains("  users     alice, with the passwords", report, StringComparison.Ordinal);
         Assert.Contains("  leases    1, with their keys", report, StringComparison.Ordinal);
         Assert.Contains("  alarms    cleared: CORRUPT", report, StringComparison.Ordinal);
         Claim claim = Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member"))!;
-        Assert.Equal((null, archive.ClusterId, Claim.HashOf(archive.Url)), (claim.Timeline, claim.Former?.ClusterId, claim.UrlHash));
+        Assert.Equal((null, archive.ClusterId, Claim.HashOf(Url)), (claim.Timeline, claim.Former?.ClusterId, claim.UrlHash));
         using var server = new EtcdProcess(EtcdProgram.Ours, Data, "a", "--wal-dir", wal, "--enable-v2");
         server.Start();
         using EtcdClient client = ArchivingServer.ClientOf(server);
@@ -54,12 +61,12 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         var before = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = archive.Late };
         Assert.True((await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.RangeAsync(before, Token))).Is(EtcdError.Compacted));
 
-        await AssertRejectedAsync("the member is running", archive.Url, "--config-file", settings);
+        await AssertRejectedAsync("the member is running", Url, "--config-file", settings);
         server.Stop();
-        await AssertRejectedAsync("--bump-revision 4000000000", archive.Url, "--config-file", settings);
+        await AssertRejectedAsync("--bump-revision 4000000000", Url, "--config-file", settings);
         Assert.Contains(
             "raised to 5000000000",
-            (await Tool.RunAsync("restore", archive.Url, "--config-file", settings, "--bump-revision", "4000000000")).Succeeded().Output,
+            await RestoreAsync(Url, "--config-file", settings, "--bump-revision", "4000000000", "--discard-later-writes"),
             StringComparison.Ordinal);
     }
 
@@ -84,7 +91,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
     public async Task Restore_PrintedCommand_GivesTheSameClusterAndOtherPointsDoNot()
     {
         string[] member = ["--initial-cluster", Two, "--name", "a"];
-        string first = await RestoreAsync([archive.Url, "--rev", $"{archive.Early}", .. member]);
+        string first = await RestoreAsync([Url, "--rev", $"{archive.Early}", .. member]);
         string[] printed = first.Split('\n')[^3].Trim().Split(' ');
 
         string second = (await Tool.RunAsync(printed[1..])).Succeeded().Output;
@@ -92,10 +99,10 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         Assert.Contains("  member    b ", second, StringComparison.Ordinal);
         Assert.Equal(first.Split('\n')[0], second.Split('\n')[0]);
         Assert.Equal(ClusterOf(first), ClusterOf(second));
-        Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([archive.Url, "--rev", $"{archive.Early - 1}", .. member])));
+        Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Url, "--rev", $"{archive.Early - 1}", .. member])));
         Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Tool.Snapshot(_folder, "v35-mixed"), .. member])));
         string mistyped = Point().Match(first).Value.Replace("-2000000000-", "-200000000-", StringComparison.Ordinal);
-        await AssertRejectedAsync("is not a point of", [archive.Url, "--data-dir", Data, "--point", mistyped, .. member]);
+        await AssertRejectedAsync("is not a point of", [Url, "--data-dir", Data, "--point", mistyped, .. member]);
     }
 
     [Fact]
@@ -115,27 +122,35 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         string again = await RestoreAsync([url, "--timeline", "1", .. member]);
 
         Assert.Equal(ClusterOf(first), ClusterOf(late.Succeeded().Output));
-        Assert.DoesNotContain("timeline 2 was written", late.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("fence", late.Output, StringComparison.Ordinal);
         Assert.NotEqual(ClusterOf(first), ClusterOf(again));
         Assert.Contains("raised to 4000000000", again, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Restore_ArchiveThatIsStillWritten_Warns()
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, true, "--fence")]
+    [InlineData(false, true, "--no-fence")]
+    [InlineData(false, false, "--copy")]
+    public async Task Restore_Archive_FencesTheOldCluster_UnlessItIsToldNotTo(bool fences, bool claims, params string[] flags)
     {
-        string url = "file://" + archive.CopyTo(_folder);
-        using (Etcd.Archive.IObjectStore store = Etcd.Archive.Stores.ObjectStores.Open(url))
-        using (var writer = new ObjectWriter(store))
-        {
-            // A clock that is ahead keeps the warning due on a slow machine.
-            DateTimeOffset time = DateTimeOffset.UtcNow.AddMinutes(5);
-            await writer.CreateAsync(
-                new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, new Mark(1, 1, time, time), ""), default, Token);
-        }
+        await RestoreAsync([Url, .. flags]);
 
-        ToolResult result = (await Tool.RunAsync("restore", url, "--timeline", "1", "--data-dir", Data)).Succeeded();
+        Assert.Equal(fences, File.Exists(Path.Combine(_copies.Combine("archive"), new ObjectNames(1).Fence)));
+        Assert.Equal(claims, Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member")) is not null);
+    }
 
-        Assert.StartsWith("warning: timeline 2 was written", result.Error, StringComparison.Ordinal);
+    [Fact]
+    public async Task Restore_ArchiveThatIsStillWritten_MakesOnlyACopy()
+    {
+        using var running = new ArchivingServer();
+        await running.StartAsync();
+        await running.ArchivedAsync();
+
+        await AssertRejectedAsync("the cluster is alive", running.Url, "--data-dir", Data);
+        await RestoreAsync(running.Url, "--copy");
+
+        Assert.False(File.Exists(Path.Combine(running.Archive, new ObjectNames(1).Fence)));
     }
 
     [Fact]
@@ -151,7 +166,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         FileOwner owner = FileOwner.CanBeSet ? new FileOwner(4711, 4712) : FileOwner.Of(old)!.Value;
         owner.Take(old);
 
-        string report = (await Tool.RunAsync("restore", archive.Url, "--unit", unit)).Succeeded().Output;
+        string report = (await Tool.RunAsync("restore", Url, "--unit", unit)).Succeeded().Output;
 
         Assert.Contains($": a={archive.PeerUrl}\n", report, StringComparison.Ordinal);
         Assert.EndsWith("systemctl start --no-block etcd\n", report, StringComparison.Ordinal);
@@ -168,7 +183,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         string wal = Directory.CreateDirectory(_folder.Combine("wal")).FullName, settings = _folder.Combine("etcd.conf");
         File.WriteAllText(settings, $"ETCD_DATA_DIR={_folder.Combine("real")}\nETCD_WAL_DIR={wal}\n");
 
-        await RestoreAsync(archive.Url, "--env-file", settings);
+        await RestoreAsync(Url, "--env-file", settings);
 
         Assert.Empty(Directory.GetFileSystemEntries(wal));
     }
@@ -184,9 +199,9 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
     [InlineData("this machine has no unit no-such-unit", "--unit", "no-such-unit")]
     public async Task Restore_BadRequest_ChangesNothing(string error, params string[] flags)
     {
-        await AssertRejectedAsync(error, [archive.Url, "--data-dir", Data, .. flags]);
+        await AssertRejectedAsync(error, [Url, "--data-dir", Data, .. flags]);
         Directory.CreateDirectory(Path.Combine(Data, "member"));
-        await AssertRejectedAsync(error, [archive.Url, "--data-dir", Data, .. flags]);
+        await AssertRejectedAsync(error, [Url, "--data-dir", Data, .. flags]);
     }
 
     [Fact]
@@ -209,13 +224,13 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         Directory.CreateDirectory(Path.Combine(Data, "member.restoring"));
         File.WriteAllText(Path.Combine(Data, "member.restoring", "lock"), "");
         Directory.CreateDirectory(Path.Combine(Data, "member.before-restore-20261226T000000Z"));
-        await AssertRejectedAsync("after the newest", archive.Url, "--data-dir", Data, "--rev", "1000");
+        await AssertRejectedAsync("after the newest", Url, "--data-dir", Data, "--rev", "1000");
         using var server = new EtcdProcess(EtcdProgram.Ours, Data);
 
         Assert.NotEqual(0, server.RunToEnd());
 
         Assert.Contains("was interrupted", server.Log, StringComparison.Ordinal);
-        Assert.Contains("member.before-restore-20261226T000000Z\n", await RestoreAsync(archive.Url), StringComparison.Ordinal);
+        Assert.Contains("member.before-restore-20261226T000000Z\n", await RestoreAsync(Url), StringComparison.Ordinal);
     }
 
     private static string ClusterOf(string report) => Assert.Single(Cluster().Matches(report)).Value;

@@ -99,7 +99,12 @@ public sealed class RestoreJobTests(StaleSurvivor lost) : IDisposable
             "survivor" => InPlace(disk),
             _ => InPlace(disk) with { Archive = _store },
         };
-        var request = new RestoreJobRequest(source, Data, NewMembers.Alone("b", ["http://b:1"], "token")) { IsCopy = isCopy };
+        var request = new RestoreJobRequest(source, Data, NewMembers.Alone("b", ["http://b:1"], "token"))
+        {
+            IsCopy = isCopy,
+            Fencing = Fencing.None,
+            AssumesSilentArchive = true,
+        };
         using var job = new RestoreJob(request, disk, Keyring.None, TimeProvider.System);
         RestoreReport report = await job.PrepareAsync(CancellationToken.None);
         job.Complete();

@@ -92,13 +92,74 @@ public sealed class RestoredServerTests : IDisposable
         Assert.Equal("b\n2\n", root.Run("get", "b"));
     }
 
+    [Theory]
+    [InlineData("restore")]
+    [InlineData("snapshot", "restore")]
+    public async Task Member_RestoredFromAKilledMembersDatabase_HasTheWritesOfItsLog(params string[] command)
+    {
+        string data = _folder.Combine("restored"), database;
+        using (EtcdProcess source = EtcdProcess.StartNew(_folder, null, "--backend-batch-interval=1h"))
+        {
+            source.Ctl.Run("put", "only-in-the-log", "1");
+            source.Kill();
+            database = Path.Combine(source.DataDirectory, "member/snap/db");
+        }
+        string[] restore = [.. command, database, "--skip-hash-check", "--data-dir"];
+
+        (await Tool.RunAsync([.. restore, data])).Succeeded();
+
+        using var server = new EtcdProcess(EtcdProgram.Ours, data);
+        server.Start();
+        Assert.Equal("only-in-the-log\n1\n", server.Ctl.Run("get", "only-in-the-log"));
+        File.WriteAllText(Directory.GetFiles(Path.Combine(database, "../../wal"), "*.wal").Single(), "not a log");
+        ToolResult damaged = await Tool.RunAsync([.. restore, _folder.Combine("second")]);
+        Assert.Equal(1, damaged.ExitCode);
+        Assert.Contains("--ignore-log", damaged.Error, StringComparison.Ordinal);
+        (await Tool.RunAsync([.. restore, _folder.Combine("second"), "--ignore-log"])).Succeeded();
+    }
+
+    [Theory]
+    [InlineData(true, "restore")]
+    [InlineData(true, "snapshot", "restore")]
+    [InlineData(false, "snapshot", "restore")]
+    public async Task Member_RestoredFromASnapshotWithV2Keys_HasThem_AndGoReadsTheRest(bool isOurs, params string[] command)
+    {
+        string data = _folder.Combine("restored");
+        string[] restore = [.. command, Tool.Snapshot(_folder, "v2-appendix-v1"), "--data-dir", data];
+
+        (isOurs ? await Tool.RunAsync(restore) : Tool.RunReal(restore)).Succeeded();
+
+        using var server = new EtcdProcess(ProgramOf(isOurs ? Server.Ours : Server.Go35), data, "default", "--enable-v2");
+        server.Start();
+        Assert.Equal("new\n3\n", server.Ctl.Run("get", "new"));
+        Assert.Equal(isOurs, (await Encryption.EncryptedMember.V2Async(server.ClientPort)).Contains("kept", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Member_RestoredFromASnapshotOfGosEtcd_KeepsTheWayBack()
+    {
+        string data = _folder.Combine("restored");
+        (await Tool.RunAsync("snapshot", "restore", Tool.Snapshot(_folder, "v35-mixed"), "--data-dir", data)).Succeeded();
+
+        foreach (Server kind in (Server[])[Server.Ours, Server.Go35])
+        {
+            using var server = new EtcdProcess(ProgramOf(kind), data);
+            server.Start();
+            server.Ctl.Run("put", "new", "1");
+            using var http = new HttpClient();
+            string versions = await http.GetStringAsync($"http://{server.Endpoint}/version", TestContext.Current.CancellationToken);
+            Assert.Contains("\"etcdcluster\":\"3.5.0\"", versions, StringComparison.Ordinal);
+            server.Stop();
+        }
+    }
+
     [Fact]
     public async Task Member_RestoredFromADatabaseFile_ServesItsUsers()
     {
         string source = Golden.Unpack("v35-auth", _folder.Path), data = _folder.Combine("restored");
         ToolResult restored =
             await Tool.RunAsync("snapshot", "restore", Path.Combine(source, "member/snap/db"), "--data-dir", data, "--skip-hash-check");
-        Assert.Contains($"run `etcdutl recover` on {source}", restored.Succeeded().Error, StringComparison.Ordinal);
+        Assert.Contains("applied the log beside the database", restored.Succeeded().Error, StringComparison.Ordinal);
 
         using var server = new EtcdProcess(EtcdProgram.Ours, data);
         server.Start();

@@ -15,11 +15,16 @@ public sealed class ForkTests
     [InlineData(nameof(ForkKind.Forced), 5, false)]
     [InlineData(nameof(ForkKind.TakenOver), 40, true)]
     [InlineData(nameof(ForkKind.Copied), 40, false)]
-    [InlineData(nameof(ForkKind.Fenced), 5, true)]
-    [InlineData(nameof(ForkKind.Fenced), 120, false)]
-    public void FirstSiteReturns_IdleAndWithAnotherClock_KeepsThePromises(string kind, int awaySeconds, bool keepsRunning) =>
+    [InlineData(nameof(ForkKind.Restored), 5, true, true)]
+    [InlineData(nameof(ForkKind.Restored), 120, false, true)]
+    [InlineData(nameof(ForkKind.RestoredInPlace), 5, false, true)]
+    [InlineData(nameof(ForkKind.FromSnapshot), 5, true, true)]
+    [InlineData(nameof(ForkKind.Recovered), 5, true, true)]
+    public void FirstSiteReturns_IdleAndWithAnotherClock_KeepsThePromises(
+        string kind, int awaySeconds, bool keepsRunning, bool fences = false) =>
         AssertHolds(new ForkPlan(Seed: 1, Enum.Parse<ForkKind>(kind), awaySeconds)
         {
+            SparesFirst = !fences,
             KeepsRunning = keepsRunning,
             FirstStays = keepsRunning,
             Encrypts = keepsRunning,
@@ -31,6 +36,7 @@ public sealed class ForkTests
     [Fact]
     public void Beacon_IsDeleted_DoesNotProlongTheReport() => AssertHolds(new ForkPlan(Seed: 270, ForkKind.Restored, AwaySeconds: 8)
     {
+        SparesFirst = true,
         FirstStays = true,
         Encrypts = true,
         IsIdle = true,
@@ -41,6 +47,7 @@ public sealed class ForkTests
     public void FirstSiteReturns_AndDeletesItsNextSegmentAtOnce_IsStillNoticed() =>
         AssertHolds(new ForkPlan(Seed: 720, ForkKind.Recovered, AwaySeconds: 43)
         {
+            SparesFirst = true,
             KeepsRunning = true,
             FirstStays = true,
             Skew = TimeSpan.FromDays(-400),

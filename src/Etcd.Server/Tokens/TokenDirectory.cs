@@ -27,8 +27,12 @@ internal sealed class TokenDirectory(SimpleTokens tokens, AppliedLogins logins, 
     public ValueTask<Identity?> FindAsync(string token, CancellationToken cancellationToken) =>
         Find(token) is { } known ? new(known) : WaitAsync(token, cancellationToken);
 
-    private Identity? Find(string token) =>
-        tokens.FindInEitherSpelling(token) is { } user ? new Identity(user, logins.AuthRevision()) : null;
+    private Identity? Find(string token)
+    {
+        // The revision is read first, or a token could get the revision of the change that has ended it.
+        ulong revision = logins.AuthRevision();
+        return tokens.FindInEitherSpelling(token) is { } user ? new Identity(user, revision) : null;
+    }
 
     private async ValueTask<Identity?> WaitAsync(string token, CancellationToken cancellationToken)
     {

@@ -10,7 +10,8 @@ namespace Etcd.Store.Auth;
 
 /// <summary>Users, roles and permissions (role based access control), as buckets auth, authUsers and authRoles keep them.</summary>
 /// <remarks>Each operation returns its refusal, or null when done. Changed by the apply thread; readers take
-/// <see cref="Current"/>. Who may call an operation is checked by Apply, not here.</remarks>
+/// <see cref="Current"/>. Who may call an operation is checked by Apply, not here. Tokens end before the view that ends them is
+/// published, so a reader that takes the view first never pairs it with such a token.</remarks>
 public sealed class AuthStore
 {
     private const long RecordBytes = 400, RecordCopies = 8;
@@ -138,8 +139,8 @@ public sealed class AuthStore
             return EtcdError.UserNotFound;
         AuthRecords.Delete(_backend, user);
         Bytes -= BytesOf(user);
-        Commit(_current.With(users: _current.Users.Remove(name)));
         _tokens.InvalidateUser(name);
+        Commit(_current.With(users: _current.Users.Remove(name)));
         return null;
     }
 
@@ -152,10 +153,10 @@ public sealed class AuthStore
         user.Password = ByteString.Empty;
         if (user.Options is not { NoPassword: true } && SetPassword(user, request.Password, request.HashedPassword, salt) is { } refusal)
             return refusal;
-        CommitUser(user);
         string changed = request.Name;
         Planted.Bug("TokenSurvivesPasswordChange", ref changed, "");
         _tokens.InvalidateUser(changed);
+        CommitUser(user);
         return null;
     }
 

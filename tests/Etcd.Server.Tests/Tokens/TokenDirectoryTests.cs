@@ -33,6 +33,22 @@ public sealed class TokenDirectoryTests
         Assert.Null(await directory.FindAsync($"{Prefix}.900", TestContext.Current.CancellationToken).AsTask().WaitAsync(Wait.Limit));
     }
 
+    [Fact]
+    public async Task Token_ThatEndsDuringItsLookUp_DoesNotGetTheNewRevision()
+    {
+        ulong ChangePassword()
+        {
+            _tokens.InvalidateUser("alice");
+            return 2;
+        }
+
+        _tokens.Enable();
+        _tokens.Assign("alice", Prefix, 5, 1, out string token);
+        var logins = new AppliedLogins(ChangePassword, AppliedIndex: static () => 7, static _ => default, TimeSpan.Zero);
+
+        Assert.Null(await _tokens.CreateDirectory(logins).FindAsync(token, TestContext.Current.CancellationToken));
+    }
+
     private async Task<string?> FindUserAsync(string token, Action catchUp)
     {
         ValueTask ReadBarrier(CancellationToken _)

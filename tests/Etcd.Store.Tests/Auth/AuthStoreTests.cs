@@ -51,6 +51,20 @@ public sealed class AuthStoreTests
         Assert.True(Bcrypt.Verify(hash, "bobpw"));
     }
 
+    /// <summary>A watch that is opened in between would belong to the new password, and outlive the old one.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void NewPasswordOrDeletion_EndsTheTokensBeforeItIsVisible(bool deletes)
+    {
+        Assert.Null(AddUser("bob", password: "old"));
+        _auth.Changed += () => _tokens.Calls.Add("visible");
+
+        Assert.Null(deletes ? _auth.DeleteUser("bob") : _auth.ChangePassword(new() { Name = "bob", Password = "new" }, s_salt));
+
+        Assert.Equal(["invalidate bob", "visible"], _tokens.Calls);
+    }
+
     // Clients before 3.5 could send an empty password; newer members replicate its absence, not a hash.
     [Fact]
     public void AddUser_NeitherPasswordNorHash_HasNoPassword()

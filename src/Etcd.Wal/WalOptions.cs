@@ -30,6 +30,10 @@ public sealed record WalOptions
     /// <see cref="WriteAheadLog.ChangeKey"/>.</summary>
     public Keyring Keys { get; init; } = Keyring.None;
 
+    /// <summary>A secret random number that marks the hard states of a log that has no such mark yet; 0 writes them as Go's etcd
+    /// does.</summary>
+    public ulong Tag { get; init; }
+
     /// <summary>Measures writes and syncs.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

@@ -39,6 +39,7 @@ public sealed class WriteAheadLog : IDisposable
     // What was appended last, written or not. An entry may replace earlier ones, so the index can go back.
     private ulong _lastIndex;
     private HardState _state;
+    private ulong _tag;
     // End of what was written to the tail; _records.Pending comes next.
     private long _tailOffset;
     private long _zeroedTo;
@@ -56,6 +57,7 @@ public sealed class WriteAheadLog : IDisposable
         _options = options;
         _segments = segments;
         _tailOffset = tailOffset;
+        _tag = options.Tag;
         _records = new RecordWriter(crc);
         _pipeline = new SegmentPipeline(files, directory, options.SegmentBytes, options.PreparesSegmentsInBackground);
         _zeroesAhead = options.ZeroesAhead && !options.NoFsync && files.OverwritesInPlace(directory);
@@ -350,7 +352,7 @@ public sealed class WriteAheadLog : IDisposable
     {
         long endOfData = TailRepair.EndOfData(segments.Tail.File, reader.EndOffset);
         // Without syncs, a power cut can leave a hole anywhere.
-        if (!options.NoFsync && SyncProof.Find(segments.Tail, reader.EndOffset, endOfData, replay.HardState) is { } later)
+        if (!options.NoFsync && SyncProof.Find(segments.Tail, reader.EndOffset, endOfData, replay.HardState, replay.Tag) is { } later)
         {
             throw new CorruptException(
                 segments.Tail.Path, reader.EndOffset,
@@ -366,6 +368,7 @@ public sealed class WriteAheadLog : IDisposable
             files, directory, replay.Metadata ?? [], options, segments, reader.Crc, reader.EndOffset)
         {
             _state = replay.HardState,
+            _tag = replay.Tag == StateTag.None ? options.Tag : replay.Tag,
             _lastIndex = replay.LastIndex,
             Key = replay.Key,
             Index = index,
@@ -409,7 +412,7 @@ public sealed class WriteAheadLog : IDisposable
         }
         if (state.IsEmpty)
             return;
-        _records.AppendState(state);
+        _records.AppendState(state, _tag);
         _state = state;
         WriteIfLarge();
     }
@@ -427,7 +430,7 @@ public sealed class WriteAheadLog : IDisposable
         if (Key is not null)
             _records.AppendEnvelope(Key);
         if (!_state.IsEmpty)
-            _records.AppendState(_state);
+            _records.AppendState(_state, _tag);
     }
 
     /// <summary>Closes the tail exactly after its last record and begins the next segment.</summary>

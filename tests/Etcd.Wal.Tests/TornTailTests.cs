@@ -8,6 +8,8 @@ namespace Etcd.Wal.Tests;
 /// #torn-tail).</summary>
 public sealed class TornTailTests
 {
+    private const ulong Tag = 0x8000_0000_0000_0007;
+
     private const int LastEntryBytes = 1500; // Spans four sectors.
 
     [Fact]
@@ -52,11 +54,13 @@ public sealed class TornTailTests
     }
 
     /// <summary>Each sector of the first five batches of eight in turn: one with a length word, a head, or only data.</summary>
-    [Fact]
-    public void Open_SectorMissingBeforeLaterSyncs_IsRefusedAndLeftAsItIs()
+    [Theory]
+    [InlineData(0ul)]
+    [InlineData(Tag)]
+    public void Open_SectorMissingBeforeLaterSyncs_IsRefusedAndLeftAsItIs(ulong tag)
     {
         CrashDisk written = SmallLog.EmptyDisk();
-        WalOptions options = SmallLog.Options with { SegmentBytes = 1 << 20 };
+        WalOptions options = SmallLog.Options with { SegmentBytes = 1 << 20, Tag = tag };
         using (WriteAheadLog log = SmallLog.Create(written, options))
         {
             for (ulong index = 1; index <= 8; index++)
@@ -74,6 +78,54 @@ public sealed class TornTailTests
             Assert.Equal(bytes, disk.ReadAllBytes(SmallLog.FirstSegment));
             SmallLog.Open(disk, options with { NoFsync = true }).Log.Dispose();
         }
+    }
+
+    /// <summary>The value is a log whose hard states continue the real one, and the sector with its entry's length is missing.</summary>
+    [Theory]
+    [InlineData(0ul)]
+    [InlineData(Tag + 1)]
+    public void Open_ValueThatLooksLikeLaterSyncs_IsATornTail(ulong guessedTag)
+    {
+        CrashDisk inner = SmallLog.EmptyDisk();
+        using (WriteAheadLog log = SmallLog.Create(inner, SmallLog.Options with { Tag = guessedTag }))
+        {
+            for (ulong index = 1; index <= 5; index++)
+                log.Save(new HardState(Term: 1, Vote: 1, Commit: index), [SmallLog.Entry(index)]);
+        }
+        byte[] value = inner.ReadAllBytes(SmallLog.FirstSegment)[..(int)SmallLog.FrameOffsets(inner)[^1]];
+
+        for (int shift = 0; shift < 8; shift++)
+        {
+            CrashDisk disk = SmallLog.EmptyDisk();
+            using (WriteAheadLog log = SmallLog.Create(disk, SmallLog.Options with { Tag = Tag }))
+                log.Save(new HardState(Term: 1, Vote: 1, Commit: 1), [SmallLog.Entry(1)]);
+            int end = (int)SmallLog.FrameOffsets(disk)[^1];
+            using (WriteAheadLog log = SmallLog.Open(disk).Log)
+                log.Save(default, [new Entry(1, 2, EntryType.Normal, (byte[])[.. Enumerable.Repeat((byte)1, 1024 + shift), .. value])]);
+            byte[] bytes = disk.ReadAllBytes(SmallLog.FirstSegment);
+            bytes.AsSpan(end, 512 - (end % 512)).Clear();
+
+            WalRecovery recovery = SmallLog.Open(SmallLog.DiskWith(bytes));
+
+            recovery.Log.Dispose();
+            Assert.Equal([1ul], recovery.Entries.Select(static entry => entry.Index));
+        }
+    }
+
+    /// <summary>The golden bytes of the tag's version 1, which a log keeps when it is opened again.</summary>
+    [Fact]
+    public void Save_AfterAnotherStart_KeepsTheTag()
+    {
+        CrashDisk disk = SmallLog.EmptyDisk();
+        using (WriteAheadLog log = SmallLog.Create(disk, SmallLog.Options with { Tag = Tag }))
+            log.Save(new HardState(Term: 1, Vote: 1, Commit: 0), default);
+
+        using (WriteAheadLog log = SmallLog.Open(disk, SmallLog.Options with { Tag = 5 }).Log)
+            log.Save(new HardState(Term: 2, Vote: 1, Commit: 0), default);
+
+        Assert.Contains(
+            "080210011800" + "C83E" + "8780808080808080" + "8001", Convert.ToHexString(disk.ReadAllBytes(SmallLog.FirstSegment)),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
@@ -55,6 +56,7 @@ internal sealed class StorageOpener(
         PreparesSegmentsInBackground = options.Executor.HasThreads,
         ZeroesAhead = true,
         Keys = options.Keys,
+        Tag = BitConverter.ToUInt64(SecureRandom.GetBytes(sizeof(ulong))) | (1UL << 63), // Never 0, and always of the same length.
         Time = clock,
         Synced = NoteSync,
         MakeRoom = commits.OutOfSpace,

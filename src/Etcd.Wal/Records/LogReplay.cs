@@ -22,6 +22,9 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring ke
 
     public HardState HardState { get; private set; }
 
+    /// <summary>The <see cref="StateTag"/> of the last hard state.</summary>
+    public ulong Tag { get; private set; }
+
     public IReadOnlyList<Entry> Entries => _entries;
 
     /// <summary>Index of the entry written last, or of a newer snapshot.</summary>
@@ -156,7 +159,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring ke
         HardState state = HardStateCodec.Read(record.Data.Span);
         if (state.Term < HardState.Term || state.Commit < HardState.Commit)
             throw Corrupt(record, $"wal: the hard state goes back from {HardState} to {state}");
-        HardState = state;
+        (HardState, Tag) = (state, StateTag.Read(record.Data.Span));
     }
 
     private void AddSnapshot(in WalRecord record)

@@ -29,11 +29,12 @@ internal sealed class RecordWriter(uint crc)
 
     public void AppendSnapshot(in WalSnapshot snapshot) => Append(RecordType.Snapshot, snapshot.Encode(), default);
 
-    public void AppendState(in HardState state)
+    public void AppendState(in HardState state, ulong tag = StateTag.None)
     {
-        Span<byte> bytes = stackalloc byte[HardStateCodec.MaxSize];
+        Span<byte> bytes = stackalloc byte[HardStateCodec.MaxSize + StateTag.MaxSize];
         var writer = new WireWriter(bytes);
         HardStateCodec.Write(state, ref writer);
+        StateTag.Write(tag, ref writer);
         Append(RecordType.State, bytes[..writer.BytesWritten], default);
     }
 

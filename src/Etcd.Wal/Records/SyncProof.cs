@@ -14,9 +14,10 @@ internal static class SyncProof
 
     /// <summary>Looks at the intact records that follow the place where a segment's readable records end.</summary>
     /// <param name="endOfData">The end of the segment's last byte that is not zero.</param>
-    /// <param name="last">The last hard state before that place. Bytes in a value may look like records, but hardly continue this.</param>
+    /// <param name="last">The last hard state before that place.</param>
+    /// <param name="tag">Its <see cref="StateTag"/>. Bytes in a value may look like records, but do not have this.</param>
     /// <returns>The offset of a record that was written after such a sync; null if there is none.</returns>
-    public static long? Find(Segment segment, long end, long endOfData, in HardState last)
+    public static long? Find(Segment segment, long end, long endOfData, in HardState last, ulong tag)
     {
         var window = new FileWindow(segment.File);
         int used = (int)Math.Min(endOfData - end, Array.MaxLength - ZeroTailBytes);
@@ -40,7 +41,7 @@ internal static class SyncProof
                 continue;
             }
             hasEntry |= IsEntry(head);
-            if (hasEntry && head.Type == RecordType.State && Continues(rest[(at + FrameLength.Size)..next], head, last))
+            if (hasEntry && head.Type == RecordType.State && Continues(rest[(at + FrameLength.Size)..next], head, last, tag))
                 return end + next;
             at = next;
         }
@@ -49,12 +50,13 @@ internal static class SyncProof
 
     private static bool IsEntry(in RecordHead head) => head.Type is RecordType.Entry or RecordType.EncryptedEntries;
 
-    private static bool Continues(ReadOnlySpan<byte> record, in RecordHead head, in HardState last)
+    private static bool Continues(ReadOnlySpan<byte> record, in RecordHead head, in HardState last, ulong tag)
     {
         try
         {
-            HardState state = HardStateCodec.Read(record.Slice(head.DataOffset, (int)head.DataBytes));
-            return state.Term >= last.Term && state.Commit >= last.Commit;
+            ReadOnlySpan<byte> data = record.Slice(head.DataOffset, (int)head.DataBytes);
+            HardState state = HardStateCodec.Read(data);
+            return state.Term >= last.Term && state.Commit >= last.Commit && (tag == StateTag.None || StateTag.Read(data) == tag);
         }
         catch (WireFormatException)
         {

@@ -74,11 +74,12 @@ public sealed class BoltChecksums
     /// <summary>Takes damaged records of one bucket as they are, so that their neighbours can be read and their pages can be changed.
     /// Reads the whole file. No other thread may commit meanwhile.</summary>
     /// <param name="bucket">A top-level bucket without buckets in it.</param>
-    /// <param name="remember">Gets the keys and values as they were found, before they stop counting as damaged. It may commit to other
-    /// buckets, and throws to accept nothing.</param>
+    /// <param name="remember">Gets the keys and values as they were found, before they stop counting as damaged, and how many
+    /// bytes at the start of each value match their checksums. It may commit to other buckets, and throws to accept nothing.</param>
     /// <returns>How many blocks were damaged.</returns>
     /// <exception cref="CorruptException">Anything else is damaged, too.</exception>
-    public unsafe int AcceptDamagedRecords(ReadOnlySpan<byte> bucket, Action<IReadOnlyList<KeyValuePair<byte[], byte[]>>> remember)
+    public unsafe int AcceptDamagedRecords(
+        ReadOnlySpan<byte> bucket, Action<IReadOnlyList<(byte[] Key, byte[] Value, int SoundBytes)>> remember)
     {
         using BoltReadTransaction reading = _database.BeginRead();
         var survey = new DamageSurvey(reading.View, _sums.Sums);

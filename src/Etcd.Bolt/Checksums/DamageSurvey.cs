@@ -9,7 +9,7 @@ internal sealed unsafe class DamageSurvey(DatabaseView view, BlockSums sums)
     /// <summary>More is not an accident of a few sectors.</summary>
     private const int MostRecords = 1000;
 
-    public List<KeyValuePair<byte[], byte[]>> Records { get; } = [];
+    public List<(byte[] Key, byte[] Value, int SoundBytes)> Records { get; } = [];
 
     public List<long> Blocks { get; } = [];
 
@@ -73,8 +73,11 @@ internal sealed unsafe class DamageSurvey(DatabaseView view, BlockSums sums)
                 throw view.Mismatch(damaged[0]);
             next += record.KeyBytes + (long)record.ValueBytes;
             (long low, long high) = (BlockOf(record.Data), BlockOf(next - 1));
-            if (damaged.Exists(block => block >= low && block <= high) || (isListHit && i == page.Count - 1))
-                Records.Add(new(record.Key.ToArray(), record.Value.ToArray()));
+            int hit = damaged.FindIndex(block => block >= low && block <= high);
+            if (hit < 0 && !(isListHit && i == page.Count - 1))
+                continue;
+            long soundBytes = hit < 0 ? record.ValueBytes : file + (damaged[hit] * BlockSums.BlockBytes) - (record.Data + record.KeyBytes);
+            Records.Add((record.Key.ToArray(), record.Value.ToArray(), (int)Math.Max(soundBytes, 0)));
         }
         Blocks.AddRange(damaged);
     }

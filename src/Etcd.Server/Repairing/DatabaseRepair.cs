@@ -66,7 +66,8 @@ internal sealed class DatabaseRepair(
         return _corrected.Count > 0;
     }
 
-    public bool TryQuarantine() => WithDatabase(backend => new LocalRepair(backend, options, log).TryQuarantine(static _ => true), false);
+    public bool TryQuarantine() =>
+        WithDatabase(backend => new LocalRepair(backend, options, log).TryQuarantine(new LoggedKeys(files, options).Has), false);
 
     /// <summary>Tells the operator, and the member, what this start has repaired.</summary>
     /// <param name="hadDatabase">False if the replay of the whole log makes a new one.</param>

@@ -11,6 +11,8 @@ public readonly record struct KeyAtRevision(byte[] Key, long Revision);
 /// <summary>What a member can do about damage in its database without another member. For a backend with checksums. Thread-safe.</summary>
 public sealed class DatabaseDamage(BatchingBackend backend)
 {
+    private const int KeyField = Protocol.Kv.KeyValue.KeyFieldNumber;
+
     /// <summary>Records that are kept from clients.</summary>
     public int QuarantinedCount => backend.Format.Quarantine?.Keys.Count() ?? 0;
 
@@ -66,7 +68,7 @@ public sealed class DatabaseDamage(BatchingBackend backend)
 
     /// <summary>Keeps the damaged records from clients, and makes all others usable again. Reads the whole file, and commits
     /// wait.</summary>
-    /// <param name="isKnown">Whether the key that a damaged record names exists.</param>
+    /// <param name="isKnown">Whether the key that a damaged record names exists. Asked if the damage may have changed that name.</param>
     /// <returns>False if every page matches its checksums.</returns>
     /// <exception cref="CorruptException">More is damaged than the content of records, or a record no longer says whose it is.</exception>
     public bool Quarantine(Func<KeyAtRevision, bool> isKnown) => backend.BetweenCommits(current =>
@@ -74,9 +76,11 @@ public sealed class DatabaseDamage(BatchingBackend backend)
         DatabaseFormat format = backend.Format;
         int blocks = current.Checksums!.AcceptDamagedRecords(BucketNames.Of(Bucket.Key), records =>
         {
-            foreach ((byte[] key, byte[] value) in records)
+            foreach ((byte[] key, byte[] value, int soundBytes) in records)
             {
-                if (Name(format, key, value) is var record && !isKnown(record))
+                KeyAtRevision record = Name(format, key, value);
+                // The name is a record's first field.
+                if (soundBytes < WireWriter.BytesFieldSize(KeyField, record.Key.Length) && !isKnown(record))
                     throw new CorruptException(backend.File.Path, -1, $"the record of revision {record.Revision} has a damaged key");
             }
             if (Backend.Quarantine.Of(records.Select(static record => record.Key).Concat(format.Quarantine?.Keys ?? [])) is not { } all)

@@ -82,6 +82,25 @@ public sealed class LoneMemberTests
     }
 
     [Fact]
+    public void DamagedName_FoundAtTheStart_DoesNotBringTheOlderValueBack()
+    {
+        PutRequest older = Put("payments");
+        _cluster.Propose(RequestKind.Put, older);
+        _cluster.Propose(RequestKind.Put, new PutRequest(older) { Value = KvCodec.Bytes(new string('n', 900)) });
+        _cluster.Cluster.Idle(1);
+        Lone.Kill();
+        byte[] content = FileSearch.Read(Lone.Disk, Lone.Options.DatabasePath);
+        foreach (int at in Enumerable.Range(0, content.Length - 32).Where(at =>
+            content.AsSpan(at).StartsWith("payments"u8) && content.AsSpan(at, 32).IndexOf("nnnn"u8) >= 0))
+            Overwrite(Lone, Lone.Options.DatabasePath, at, "ZQ"u8.ToArray());
+
+        (Lone.HasDamage, Lone.HasWrongData) = (true, true);
+        _cluster.Restart(Lone);
+
+        Assert.Contains("restore this member from a backup", Assert.IsType<BootException>(Lone.BootFailure).Fix);
+    }
+
+    [Fact]
     public void ZeroedPage_TheRestIsServed_AndAStartSaysWhatToDo()
     {
         byte[] content = FileSearch.Read(Lone.Disk, Lone.Options.DatabasePath);

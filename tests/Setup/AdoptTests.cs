@@ -57,10 +57,17 @@ public sealed class AdoptTests
         await site.StartAsync("m3");
         await site.UntilAsync(As("m3", "endpoint health --cluster"), ".3:2379 is healthy");
 
-        // A certificate from before the adoption does not show that the cluster is managed.
+        // Authentication is off, and each of these would lead an ordinary client to the CA's key.
+        string[] forRoot =
+        [
+            "member invite m4", "member replace m3", "member add m4 --learner --peer-urls https://$NET.4:2380", "pki rotate",
+            "member update 1 --peer-urls https://$NET.4:2380", "user add app --no-password", "role add app", "auth enable",
+        ];
         await site.StopAsync("m3");
-        await site.UntilAsync($"{OldClient} member replace m3", "etcd join --name m3");
-        await site.UntilAsync($"{OldClient} member add m4 --learner --peer-urls https://$NET.4:2380", "added");
+        foreach (string command in forRoot)
+            await site.FailAsync($"{OldClient} {command}", "needs a certificate with the common name root");
+        await site.UntilAsync(As("pki/managed-m1", "member replace m3"), "etcd join --name m3");
+        await site.UntilAsync(As("pki/managed-m1", "member add m4 --learner --peer-urls https://$NET.4:2380"), "added");
         await site.RunAsync($"{OldClient} member remove $({OldClient} member list | grep unstarted | cut -d, -f1)", "never started");
 
         await File.WriteAllTextAsync(site.PathOf("m1.service"), $"""

@@ -25,7 +25,7 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
     [
         new(Service, "Issue", call => RespondAsync(call, IssueAsync))
         {
-            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp), Cost = Costs.Small, Verb = Verbs.IssueCertificate,
+            Right = rights.ManageCas, Cost = Costs.Small, Verb = Verbs.IssueCertificate,
         },
         new(Service, "Renew", call => RespondAsync(call, RenewAsync))
         {
@@ -33,7 +33,7 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         },
         new(Service, "Rotate", call => RespondAsync(call, RotateAsync))
         {
-            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp), Cost = Costs.Small, Verb = Verbs.RotateCas,
+            Right = rights.ManageCas, Cost = Costs.Small, Verb = Verbs.RotateCas,
         },
     ];
 

@@ -14,6 +14,11 @@ namespace Etcd.Api.Pipeline;
 /// <remarks>They keep callers from the member's memory and log. What applies an entry, or reads after a barrier, checks again.</remarks>
 public sealed class Rights(IMember member, Callers callers, ApiOptions options, TimeProvider clock)
 {
+    private static readonly EtcdError s_needsRootsCertificate = new(
+        StatusCode.PermissionDenied,
+        "etcdserver: while authentication is off, this call needs a certificate with the common name root; "
+        + "on a member, load the etcdctl.env of its managed folder");
+
     internal LegacyClients Legacy { get; } = new(options.AdmitsLegacyClients, clock);
 
     public static Right Anybody { get; } = static _ => default;
@@ -38,7 +43,16 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
     public Right RootForChange => AfterBarrier(Root);
 
     /// <summary>As <see cref="RootForChange"/>, for a call that has a better error than a timeout when there is no leader.</summary>
-    public Right RootAfterCatchingUp => call => member.HasLeader ? RootForChange(call) : Root(call);
+    public Right RootAfterCatchingUp => AfterCatchingUp(Root);
+
+    /// <summary>Root, for a change of users or roles.</summary>
+    public Right ChangeUsers => AfterBarrier(Administrator(Identity.Server.UserName));
+
+    /// <summary>Root, for routes that lead to the keys of a managed cluster's CAs.</summary>
+    internal Right ManageCas => WithValidCertificate(AfterCatchingUp(Administrator(Identity.Server.UserName)));
+
+    /// <summary>Root, for a call that gives an address a member's rights. Kubeadm adds its nodes with a certificate of its own.</summary>
+    internal Right AdmitPeer => AfterCatchingUp(Administrator(Identity.Server.UserName, "kube-etcd-healthcheck-client"));
 
     /// <summary>For routes that hand out certificates or tokens. A connection outlives the certificate of its handshake, as in Go's etcd,
     /// and its holder must not use it to get a new one.</summary>
@@ -81,6 +95,15 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         await member.ReadBarrierAsync(call.CancellationToken);
         return await right(call);
     };
+
+    private Right AfterCatchingUp(Right right) => call => member.HasLeader ? AfterBarrier(right)(call) : right(call);
+
+    /// <summary>Root. While authentication is off, a managed cluster asks for a certificate with one of these common names. Otherwise any
+    /// client could get the CAs' keys as a new member, or give itself the role root.</summary>
+    private Right Administrator(params string[] names) => call => CheckAsync(call, (view, who, call) =>
+        view.Enabled ? view.CheckAdmin(who)
+        : options.IsManaged && !names.Contains(call.Connection.CommonName) ? s_needsRootsCertificate
+        : null);
 
     private static EtcdError? CheckUser(AuthView view, Identity who) => view.Enabled && who.UserName.Length == 0 ? EtcdError.UserEmpty : null;
 

@@ -17,9 +17,9 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "MemberAdd", AddAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberAdd },
+        new(Service, "MemberAdd", AddAsync) { Right = rights.AdmitPeer, Cost = Costs.Small, Verb = Verbs.MemberAdd },
         new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberRemove },
-        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
+        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.AdmitPeer, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
         new(Service, "MemberList", ListAsync)
         {
             Right = _mayList, Cost = Costs.Small, Verb = Verbs.MemberList, From = Readiness.HasData,

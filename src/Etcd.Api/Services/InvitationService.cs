@@ -25,7 +25,7 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
     private Rpc Route(string method, Verb verb, Func<ServerCall, Task<IMessage>> respond) =>
         new("joinpb.Invitations", method, call => ServeAsync(call, respond))
         {
-            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp),
+            Right = rights.ManageCas,
             Cost = Costs.Small,
             Verb = verb,
         };

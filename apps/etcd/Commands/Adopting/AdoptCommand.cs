@@ -173,7 +173,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
               certificates  have the same keys and names, last {GoDuration.Format(_options.CertificateLifetime)}, and renew themselves
               settings      {member.SettingsPath} gets {string.Join(" and ", settings.Select(static each => $"{each.Key}={each.Value}"))}
               cluster       gets the role {IssuedList.RoleName}; learners are promoted; a member that loses its data rejoins
-              access        root can invite a member, which gets the CA's key. While authentication is off, every client can
+              access        only root changes users or invites a member, which gets the CA's key; without authentication, by its certificate
               JSON API      takes a certificate's common name as the user, as gRPC does
               way back      etcd adopt --undo; the present files are not touched
             """;

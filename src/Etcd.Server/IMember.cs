@@ -8,6 +8,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
@@ -97,6 +98,9 @@ public interface IMember
 
     /// <summary>Whether some member may run a release of Go's etcd before that one. A member that does not respond may.</summary>
     bool MayHaveGoBefore(ClusterVersion release);
+
+    /// <summary>Whether another member would apply such a request differently.</summary>
+    Dissent DissentOn(Dispute dispute) => Dissent.None;
 
     /// <summary>Whether another member ran with <c>--seal-keys</c> when it last responded.</summary>
     bool HasPeerThatSealsKeys { get; }

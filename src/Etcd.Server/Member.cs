@@ -141,8 +141,11 @@ public sealed class Member : IMember, IAsyncDisposable
         _view = new RaftView(clock);
         _ids = new RequestIdGenerator(MemberId, clock.GetUtcNow());
         var connections = new Connections(MemberId, cluster, _network);
+        var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
+        var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
+        _capabilities = capabilities;
         _clients = new ProposalTable(new TimeoutReasons(MemberId, _view, connections, options, clock).Of, observer, clock);
-        _proposer = new Proposer(_inbox, _clients, _ids, _view, _applied, options, clock);
+        _proposer = new Proposer(_inbox, _clients, _ids, _view, _applied, capabilities.DissentOn, options, clock);
         _barrier = new ReadBarrier(_ids.Next, _inbox, options.Executor, clock);
         var exclusions = new ExclusionMarks(files, options, _log);
         exclusions.ForgetRemoval(); // Only a forced start, or a new member in an old data directory, gets here with a removal mark.
@@ -154,9 +157,6 @@ public sealed class Member : IMember, IAsyncDisposable
         _roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
         _retirement = new Retirement(MemberId, _proposer, _barrier, exclusions, options, _end, clock, log.For("server/membership"));
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
-        var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
-        var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
-        _capabilities = capabilities;
         var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, _inbox, _view, capabilities, questions, _ids.Next,
             options, clock, log.For("server/snapshots"));
         SnapshotReceiver receiver = _lifetime.Own(new SnapshotReceiver(booted.Snapshots, files, options, clock, log.For("server/peers")));
@@ -224,7 +224,9 @@ public sealed class Member : IMember, IAsyncDisposable
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
         var v2StartIndex = new V2StartIndex(_rooms.V2, cluster, capabilities, questions, clock);
-        var v2Calls = new V2Calls(_rooms.V2, v2StartIndex, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
+        var wayBack = new WayBack(booted, files, options, capabilities);
+        capabilities.Refreshing += wayBack.Follow;
+        var v2Calls = new V2Calls(_rooms.V2, v2StartIndex, wayBack, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(
             new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));
@@ -291,6 +293,7 @@ public sealed class Member : IMember, IAsyncDisposable
             options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, clock)
         {
             SealsKeys = options.ResealKeys is not null,
+            WayBack = wayBack,
         };
 
         _end.Failing += RejectRequests;
@@ -477,6 +480,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public bool HasGoMember => _capabilities.HasGoMember;
 
     public bool MayHaveGoBefore(ClusterVersion release) => _capabilities.MayHaveGoBefore(release);
+
+    public Dissent DissentOn(Dispute dispute) => _capabilities.DissentOn(dispute);
 
     public bool HasPeerThatSealsKeys => _capabilities.AnyHas(Feature.SealsKeys);
 

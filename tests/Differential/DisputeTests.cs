@@ -154,6 +154,6 @@ public sealed class DisputeTests
         Assert.Empty(await cluster.CompareAsync());
     }
 
-    private static Call Parse(string method, string json, string user = Call.Root) =>
+    internal static Call Parse(string method, string json, string user = Call.Root) =>
         new(user, method, new Call(user, method, ByteString.Empty).Descriptor.InputType.Parser.ParseJson(json));
 }

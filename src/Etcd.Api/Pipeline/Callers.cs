@@ -27,6 +27,7 @@ public sealed class Callers(IMember member)
     private const ulong EveryRevision = long.MaxValue;
 
     private readonly VerifiedPasswords _passwords = new(member);
+    private readonly DisputedRights _disputed = new(member);
 
     /// <summary>Sets <see cref="Call.Caller"/>. It stays until users or roles change, unless the call may outlast its token.</summary>
     /// <returns>At once, and nobody, while authentication is off.</returns>
@@ -77,6 +78,10 @@ public sealed class Callers(IMember member)
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
         AuthView view = member.Auth.Current;
+        if (_disputed.ConcernCaller(view, kind, request.Span))
+            return JudgeAndProposeAsync(call, kind, request, outlastsUsers: true);
+        if (_disputed.ConcernLease(view, kind, request.Span))
+            return JudgeAndProposeAsync(call, kind, request, outlastsUsers: false);
         ValueTask<Identity> identity = ResolveAsync(call, view);
         return identity.IsCompletedSuccessfully && !MayGetOld(call, view) && !NeedsRevision(call, kind)
             ? ProposeAsync(call, kind, request, identity.Result)
@@ -96,9 +101,28 @@ public sealed class Callers(IMember member)
             identity = identity with { AuthRevision = EveryRevision };
         // Members of older versions overlook parts of a transaction (see KeyPermissions): an entry that some apply and others refuse
         // would make them differ, so it must not get into the log (docs/formats/peer.md#mixed-versions).
-        return kind == RequestKind.Txn && view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } refusal
+        return kind == RequestKind.Txn && view.Enabled && !identity.IsJudged
+            && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } refusal
             ? new ValueTask<ApplyResult>(ApplyResult.Refused(refusal))
             : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);
+    }
+
+    /// <summary>Judges the caller's rights in the cluster's present state, and proposes an entry that no member judges again.</summary>
+    /// <param name="outlastsUsers">False if every member rejects the entry after a change of users. It is judged again then.</param>
+    private async ValueTask<ApplyResult> JudgeAndProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, bool outlastsUsers)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            await member.ReadBarrierAsync(call.CancellationToken);
+            AuthView view = member.Auth.Current;
+            Identity identity = await ResolveAsync(call, view);
+            if (_disputed.Judge(view, identity, kind, request.Span) is { } denied)
+                return ApplyResult.Refused(denied);
+            ApplyResult result = await ProposeAsync(
+                call, kind, request, identity with { IsJudged = true, AuthRevision = outlastsUsers ? EveryRevision : view.Revision });
+            if (result.Error != EtcdError.AuthOldRevision || attempt == MaxAttempts)
+                return result;
+        }
     }
 
     /// <summary>Whether the caller may be another when its entry is applied: a token has a revision, and credentials are not looked at

@@ -18,9 +18,6 @@ internal sealed class DisputedTxn
     /// that in its check for duplicate keys, and crashes when it applies the entry.</summary>
     public bool KeepsDeletedKey => KeepsKeyFrom(_txn, deletedFrom: null, out _);
 
-    /// <summary>Whether a range names a revision. Before 3.7, the other members skip ranges, and write even if one would fail.</summary>
-    public bool ReadsAtRevision => OperationsOf(_txn).Any(static operation => operation.RequestRange is { Revision: not 0 });
-
     /// <param name="request">A valid TxnRequest.</param>
     /// <returns>Null if all releases agree about it.</returns>
     public static DisputedTxn? Find(ReadOnlySpan<byte> request)
@@ -35,32 +32,6 @@ internal sealed class DisputedTxn
     /// <summary>Whether a parsed range_end is in the encoding with a length of 0, which protobuf allows an encoder to write. In an entry,
     /// Go's etcd before 3.7 takes that for all keys from the first on. Encoding the request again drops the field.</summary>
     public static bool IsEmptyButPresent(ReadOnlySpan<byte> end) => end.IsEmpty && !Unsafe.IsNullRef(ref MemoryMarshal.GetReference(end));
-
-    /// <summary>Older releases check neither rights nor cost in nested transactions, and so apply them even if a change of users or a
-    /// NOSPACE alarm has overtaken the entry. Without comparisons the failure branch never runs, but every release checks it.</summary>
-    public void RepeatNestedWriteInFailureBranch()
-    {
-        static IEnumerable<RequestOp> Flatten(RequestOp one) => one.RequestTxn is { } txn ? OperationsOf(txn).SelectMany(Flatten) : [one];
-
-        if (_txn.Compare.Count > 0)
-            return;
-        RequestOp[] nested = [.. OperationsOf(_txn).Where(static one => one.RequestTxn is not null).SelectMany(Flatten)];
-        if (Array.Find(nested, static one => one.RequestPut is not null) is { } put)
-            _txn.Failure.Add(new RequestOp { RequestPut = new() { Key = put.RequestPut.Key } });
-        else if (Array.Find(nested, static one => one.RequestDeleteRange is not null) is { } delete)
-            _txn.Failure.Add(delete);
-    }
-
-    /// <summary>Encodes a transaction without writes that takes the same branches and fails for the same revisions.</summary>
-    public byte[] EncodeTrial()
-    {
-        static IEnumerable<RequestOp> Probe(IEnumerable<RequestOp> branch) => branch.Select(static operation => operation.RequestRange)
-            .Where(static range => range is { Revision: not 0 })
-            .Select(static one => new RequestOp { RequestRange = new() { Key = one.Key, Revision = one.Revision, CountOnly = true } });
-
-        var trial = new TxnRequest { Compare = { _txn.Compare }, Success = { Probe(_txn.Success) }, Failure = { Probe(_txn.Failure) } };
-        return trial.ToByteArray();
-    }
 
     /// <summary>Encodes it with each reversed range ending at its own key, which is just as empty. Whether Go's etcd permits a reversed
     /// range depends on the shape of the user's tree of permissions.</summary>
@@ -78,21 +49,20 @@ internal sealed class DisputedTxn
             if (CompareFields.Parse(encoded) is var compare && IsOdd(compare.Key, compare.RangeEnd))
                 return true;
         }
-        return IsSuspect(txn.Success, txn.CompareCount > 0) || IsSuspect(txn.Failure, txn.CompareCount > 0);
+        return IsSuspect(txn.Success) || IsSuspect(txn.Failure);
     }
 
-    private static bool IsSuspect(RepeatedField branch, bool hasCompare)
+    private static bool IsSuspect(RepeatedField branch)
     {
         foreach (ReadOnlySpan<byte> encoded in branch)
         {
             RequestOpFields operation = RequestOpFields.Parse(encoded);
             bool isSuspect = operation.Kind switch
             {
-                RequestOpKind.Range => RangeRequestFields.Parse(operation.Request) is var range
-                    && (range.Revision != 0 || IsOdd(range.Key, range.RangeEnd)),
+                RequestOpKind.Range => RangeRequestFields.Parse(operation.Request) is var range && IsOdd(range.Key, range.RangeEnd),
                 RequestOpKind.DeleteRange => DeleteRangeRequestFields.Parse(operation.Request) is var delete
                     && (delete.RangeEnd is [0] || IsOdd(delete.Key, delete.RangeEnd)),
-                RequestOpKind.Txn => !hasCompare || IsSuspect(operation.Request),
+                RequestOpKind.Txn => IsSuspect(operation.Request),
                 _ => false,
             };
             if (isSuspect)

@@ -9,7 +9,6 @@ using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
-using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Api.Services;
@@ -62,8 +61,9 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         if (rejection is not null)
             return Rejected(rejection);
         return isReadOnly ? ReadOnlyTxnAsync(call, request, isLong)
-            : DisputedTxn.Find(request.Span) is { } disputed ? ProposeDisputedAsync(call, disputed, isLong)
-            : callers.ProposeAsync(call, RequestKind.Txn, request);
+            : DisputedTxn.Find(request.Span) is not { } disputed ? callers.ProposeAsync(call, RequestKind.Txn, request)
+            : disputed.KeepsDeletedKey ? Rejected(EtcdError.DuplicateKey)
+            : callers.ProposeAsync(call, RequestKind.Txn, disputed.EncodeForLog());
     }
 
     /// <summary>Whether a Range asks for one key.</summary>
@@ -159,22 +159,6 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             return new RangeOutcome(null, reply);
         reply!.Dispose();
         return new RangeOutcome(EtcdError.AuthOldRevision, null);
-    }
-
-    private async ValueTask<ApplyResult> ProposeDisputedAsync(ServerCall call, DisputedTxn txn, bool isLong)
-    {
-        if (txn.KeepsDeletedKey)
-            return ApplyResult.Refused(EtcdError.DuplicateKey);
-        if (txn.ReadsAtRevision && member.MayHaveGoBefore(ClusterVersion.V37))
-        {
-            ApplyResult trial = await ReadAsync(call, txn.EncodeTrial(), isLong);
-            if (trial.Error is not null)
-                return trial;
-            trial.Large?.Dispose();
-        }
-        if (member.MayHaveGoBefore(ClusterVersion.V37))
-            txn.RepeatNestedWriteInFailureBranch();
-        return await callers.ProposeAsync(call, RequestKind.Txn, txn.EncodeForLog());
     }
 
     private async ValueTask<ApplyResult> ReadOnlyTxnAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong)

@@ -61,6 +61,10 @@ public sealed record Dispute(string Id, string Request, IReadOnlyList<Version> A
 
     public bool Concerns(Version release) => AgreedFrom is not [.., var last] || release < (FindPatch(release) ?? last);
 
+    /// <summary>Whether it concerns some release of the minor version 3.<paramref name="minor"/>, or of a later one.</summary>
+    public bool MayConcernFrom(int minor) =>
+        AgreedFrom is not [.., var last] || minor < last.Minor || (minor == last.Minor && last.Build > 0);
+
     /// <summary>The first release of the same minor version that agrees; null if the list has none.</summary>
     public Version? FindPatch(Version release) => AgreedFrom.FirstOrDefault(each => each.Minor == release.Minor);
 }

@@ -16,6 +16,9 @@ public enum RaftRequestForm
 /// <summary>An etcdserverpb.InternalRaftRequest taken apart without decoding the request inside.</summary>
 public readonly ref struct RaftRequestFields
 {
+    /// <summary>The fields of the header that only this server writes (docs/formats/peer.md#mixed-versions).</summary>
+    public const int CallerField = 1001, EnvelopeField = 1002;
+
     private const int V2Field = 2;
     private const int HeaderField = 100;
 
@@ -24,7 +27,7 @@ public readonly ref struct RaftRequestFields
     /// <summary>Field number of the variant that is set, see <c>RequestKind</c>; 0 if none is.</summary>
     public int Variant { get; private init; }
 
-    /// <summary>Where in the payload the encoded request lies.</summary>
+    /// <summary>Where in the payload the encoded request lies. Of an envelope, that is the transaction inside.</summary>
     public Range Body { get; private init; }
 
     /// <summary>Request id that the proposer waits for: from the header, else the old field 1.</summary>
@@ -32,6 +35,9 @@ public readonly ref struct RaftRequestFields
 
     /// <summary>Who asked; empty without authentication.</summary>
     public ReadOnlySpan<byte> UserName { get; private init; }
+
+    /// <summary>The user with whose rights it is applied: <see cref="UserName"/>, or root if the proposer has judged the rights.</summary>
+    public ReadOnlySpan<byte> AppliedAs { get; private init; }
 
     public ulong AuthRevision { get; private init; }
 
@@ -76,11 +82,25 @@ public readonly ref struct RaftRequestFields
         {
             Form = variant == V2Field ? RaftRequestForm.V2Nested : RaftRequestForm.V3,
             Variant = variant,
-            Body = body,
+            Body = header.IsEnvelope ? Unwrap(payload, body) : body,
             Id = header.Id != 0 ? header.Id : legacyId,
-            UserName = header.UserName,
+            UserName = header.Caller,
+            AppliedAs = header.UserName,
             AuthRevision = header.AuthRevision,
         };
+    }
+
+    /// <summary>An envelope begins with its one operation of the success branch, which is the transaction.</summary>
+    private static Range Unwrap(ReadOnlySpan<byte> payload, Range envelope) =>
+        FirstField(payload, FirstField(payload, envelope, Rpc.TxnRequest.SuccessFieldNumber), (int)RequestOpKind.Txn);
+
+    private static Range FirstField(ReadOnlySpan<byte> payload, Range message, int expected)
+    {
+        var reader = new WireReader(payload[message]);
+        if (!reader.TryReadTag(out int field, out WireType type) || field != expected)
+            throw new WireFormatException($"proto: an envelope lacks its field {expected}");
+        Range value = reader.ReadRange(type);
+        return (message.Start.Value + value.Start.Value)..(message.Start.Value + value.End.Value);
     }
 
     private static bool IsV2Method(ReadOnlySpan<byte> text) =>
@@ -93,12 +113,17 @@ public readonly ref struct RaftRequestFields
 
         public ReadOnlySpan<byte> UserName { get; private init; }
 
+        public ReadOnlySpan<byte> Caller { get; private init; }
+
         public ulong AuthRevision { get; private init; }
+
+        public bool IsEnvelope { get; private init; }
 
         public static RequestHeaderFields Parse(ReadOnlySpan<byte> message)
         {
             ulong id = 0, authRevision = 0;
-            ReadOnlySpan<byte> userName = default;
+            ReadOnlySpan<byte> userName = default, caller = default;
+            bool hasCaller = false, isEnvelope = false;
             var reader = new WireReader(message);
             while (reader.TryReadTag(out int field, out WireType type))
             {
@@ -107,10 +132,19 @@ public readonly ref struct RaftRequestFields
                     case 1: id = reader.ReadVarint(type); break;
                     case 2: userName = reader.ReadBytes(type); break;
                     case 3: authRevision = reader.ReadVarint(type); break;
+                    case CallerField: caller = reader.ReadBytes(type); hasCaller = true; break;
+                    case EnvelopeField: isEnvelope = reader.ReadVarint(type) != 0; break;
                     default: reader.Skip(type); break;
                 }
             }
-            return new RequestHeaderFields { Id = id, UserName = userName, AuthRevision = authRevision };
+            return new RequestHeaderFields
+            {
+                Id = id,
+                UserName = userName,
+                Caller = hasCaller ? caller : userName,
+                AuthRevision = authRevision,
+                IsEnvelope = isEnvelope,
+            };
         }
     }
 }

@@ -39,4 +39,25 @@ public readonly ref struct RequestOpFields
         }
         return new RequestOpFields { Kind = kind, Request = request };
     }
+
+    /// <summary>The first request of a kind that passes a test, in either branch of a valid TxnRequest and at any depth.</summary>
+    /// <returns>Empty if there is none.</returns>
+    public static ReadOnlySpan<byte> FindInTxn(ReadOnlySpan<byte> txn, RequestOpKind kind, Func<ReadOnlySpan<byte>, bool> test)
+    {
+        TxnRequestFields fields = TxnRequestFields.Parse(txn);
+        return FindIn(fields.Success, kind, test) is { IsEmpty: false } found ? found : FindIn(fields.Failure, kind, test);
+    }
+
+    private static ReadOnlySpan<byte> FindIn(RepeatedField branch, RequestOpKind kind, Func<ReadOnlySpan<byte>, bool> test)
+    {
+        foreach (ReadOnlySpan<byte> encoded in branch)
+        {
+            RequestOpFields operation = Parse(encoded);
+            if (operation.Kind == kind && test(operation.Request))
+                return operation.Request;
+            if (operation.Kind == RequestOpKind.Txn && FindInTxn(operation.Request, kind, test) is { IsEmpty: false } nested)
+                return nested;
+        }
+        return default;
+    }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Etcd.Foundation.Logging;
+using Etcd.Protocol.Requests;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -26,6 +27,9 @@ internal sealed class ClusterCapabilities(
     private readonly ConcurrentDictionary<ulong, Finding> _findings = new();
     private (bool AreAllOurs, string Features)? _reported;
 
+    /// <summary>Raised at the start of each <see cref="RefreshAsync"/>, on a thread that may block.</summary>
+    public event Action? Refreshing;
+
     /// <summary>Every member is connected and has said that it runs this program, in whatever build.</summary>
     public bool AreAllOurs => Others.All(member => CurrentProgram(member) is { Features: not null });
 
@@ -50,6 +54,21 @@ internal sealed class ClusterCapabilities(
     /// <inheritdoc cref="IMember.MayHaveGoBefore"/>
     public bool MayHaveGoBefore(ClusterVersion release) =>
         cluster.Current.Version < release && Others.Any(member => member.IsStarted && IsOurs(member.Id) != true);
+
+    /// <inheritdoc cref="IMember.DissentOn"/>
+    public Dissent DissentOn(Dispute dispute)
+    {
+        ClusterView view = cluster.Current;
+        if (view.Version is { } oldest && !dispute.MayConcernFrom(oldest.Minor))
+            return Dissent.None;
+        Dissent most = Dissent.None;
+        for (int i = 0; i < view.Members.Count; i++)
+        {
+            if (view.Members[i].Id != memberId && DissentOf(view.Members[i], dispute) is var dissent && dissent > most)
+                most = dissent;
+        }
+        return most;
+    }
 
     /// <summary>To be called before each use of a feature. Asks only the members that are not known to have it.</summary>
     /// <returns>Null if every member has it.</returns>
@@ -82,6 +101,7 @@ internal sealed class ClusterCapabilities(
     /// <summary>Asks the members that joined or reconnected, and logs the result if it has changed.</summary>
     public async Task RefreshAsync(CancellationToken stopping)
     {
+        Refreshing?.Invoke();
         foreach (ulong gone in _findings.Keys.Where(id => cluster.Current.Find(id) is null))
             _findings.TryRemove(gone, out _);
         await Task.WhenAll(Others
@@ -95,6 +115,14 @@ internal sealed class ClusterCapabilities(
             log.Info("capabilities of all members", ("all-run-this-program", found.AreAllOurs), ("features", found.Features));
         _reported = found;
     }
+
+    private Dissent DissentOf(StoredMember member, Dispute dispute) => _findings.GetValueOrDefault(member.Id)?.Program switch
+    {
+        null => member.IsStarted ? Dissent.Unknown : Dissent.None,
+        { Features: null } go when !ClusterVersion.TryParse(go.Server, out ClusterVersion release)
+            || dispute.Concerns(new Version(release.Major, release.Minor, release.Patch)) => Dissent.Known,
+        _ => CurrentProgram(member) is null ? Dissent.Possible : Dissent.None,
+    };
 
     private async ValueTask<Obstacle?> AskAndFindObstacleAsync(Feature feature, CancellationToken cancellationToken)
     {

@@ -32,6 +32,9 @@ internal sealed record Feature(string Name)
     /// <summary>Runs with <c>--seal-keys</c>. That is a setting, so it is not in <see cref="Own"/>.</summary>
     public static readonly Feature SealsKeys = new("seals-keys");
 
+    /// <summary>Knows that the cluster has run Go's etcd 3.6 or later. That is a state, so it is not in <see cref="Own"/>.</summary>
+    public static readonly Feature CameFromGo = new("came-from-go");
+
     /// <summary>What this build supports.</summary>
     public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts, LeaseBatches, CompanyRoot];
 

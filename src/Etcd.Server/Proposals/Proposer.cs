@@ -5,6 +5,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Requests;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Store.Apply;
@@ -16,7 +17,8 @@ namespace Etcd.Server.Proposals;
 /// <summary>Encodes requests as raft entries and queues them for the raft loop. The caller gets the result once the entry is
 /// applied.</summary>
 internal sealed class Proposer(
-    LoopInbox inbox, ProposalTable table, RequestIdGenerator ids, RaftView view, AppliedPosition applied, MemberOptions options, TimeProvider clock)
+    LoopInbox inbox, ProposalTable table, RequestIdGenerator ids, RaftView view, AppliedPosition applied, Func<Dispute, Dissent> dissentOn,
+    MemberOptions options, TimeProvider clock)
 {
     /// <summary>The number of entries that may be committed but not yet applied before new requests are rejected.</summary>
     /// <remarks>Compat: Go's etcd allows 5000, but needs as long to apply them. Here one log sync can commit more than 5000.</remarks>
@@ -45,6 +47,8 @@ internal sealed class Proposer(
         byte[] data = RaftRequest.Encode(kind, request, id, identity);
         if (data.Length > options.MaxRequestBytes)
             return Rejected(EtcdError.RequestTooLarge);
+        if (kind == RequestKind.Txn && TxnEnvelope.IsNeeded(request, dissentOn))
+            data = RaftRequest.Encode(kind, TxnEnvelope.Wrap(request), id, identity, isEnvelope: true);
         return Enter(id, kind, data, source, cancellationToken);
     }
 

@@ -100,7 +100,7 @@ public sealed class StateMachine
             $"entry {entry.Index} holds request variant {fields.Variant}, which this version does not know; a newer member proposed it");
         AuthView auth = _auth.Current;
         // The user name is decoded only when authentication is on.
-        Identity identity = auth.Enabled ? new Identity(_userNames.Decode(fields.UserName), fields.AuthRevision) : Identity.None;
+        Identity identity = auth.Enabled ? new Identity(_userNames.Decode(fields.AppliedAs), fields.AuthRevision) : Identity.None;
         var request = new LoggedRequest(fields.Id, entry.Index, entry.Data[fields.Body], identity, context);
         int writes = _mvcc.DatabaseWrites;
         try

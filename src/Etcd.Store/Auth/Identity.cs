@@ -5,6 +5,9 @@ namespace Etcd.Store.Auth;
 /// <param name="AuthRevision">Auth revision the credentials were checked against; 0 without credentials.</param>
 public readonly record struct Identity(string UserName, ulong AuthRevision)
 {
+    /// <summary>The proposer has judged the caller's rights. The entry names root, so that no member judges them again.</summary>
+    public bool IsJudged { get; init; }
+
     public static Identity None => new("", 0);
 
     /// <summary>The server itself, for what it proposes without a client: root, which exists and may do everything as long as authentication is on.

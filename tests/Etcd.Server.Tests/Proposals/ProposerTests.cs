@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Server.Tests.Crashes;
@@ -30,6 +31,7 @@ public sealed class ProposerTests
             new RequestIdGenerator(1, DateTimeOffset.UnixEpoch),
             new RaftView(TimeProvider.System),
             new AppliedPosition(),
+            static _ => Dissent.None,
             s_options,
             TimeProvider.System);
         ValueTask<ApplyResult> answer = proposer.ProposeAsync(RequestKind.Put, new byte[101], Identity.None, CancellationToken.None);

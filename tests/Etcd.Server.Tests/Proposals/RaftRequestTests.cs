@@ -1,4 +1,5 @@
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -38,6 +39,26 @@ public sealed class RaftRequestTests
         var add = new AuthUserAddRequest { Name = "alice", Password = "x" };
         var expected = new InternalRaftRequest { Header = Header(id, user, authRevision), AuthUserAdd = add };
         Assert.Equal(expected.ToByteArray(), RaftRequest.Encode(RequestKind.AuthUserAdd, add.ToByteArray(), id, new Identity(user, authRevision)));
+    }
+
+    /// <summary>The golden bytes of version 1 of our fields in the header. Other programs see root and the whole envelope.</summary>
+    [Fact]
+    public void Encode_JudgedEnvelope_ShowsUsTheCallerAndItsTransaction()
+    {
+        var put = new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8("v") } };
+        var txn = new TxnRequest { Success = { new RequestOp { RequestTxn = new() { Failure = { put } } } } };
+
+        byte[] entry = RaftRequest.Encode(
+            RequestKind.Txn, TxnEnvelope.Wrap(txn.ToByteArray()), 1, new Identity("ann", 7) { IsJudged = true }, isEnvelope: true);
+
+        Assert.Equal(
+            "3219" + "1210220E" + "120C220A1A0812060A016B120176" + "1A0512030A016B" + "A20613" + "08011204726F6F741807" + "CA3E03616E6E" + "D03E01",
+            Convert.ToHexString(entry));
+        RaftRequestFields fields = RaftRequestFields.Parse(entry);
+        Assert.Equal(txn.ToByteArray(), entry[fields.Body]);
+        Assert.Equal("root"u8, fields.AppliedAs);
+        Assert.Equal("ann"u8, fields.UserName);
+        Assert.Equal(txn, InternalRaftRequest.Parser.ParseFrom(entry).Txn.Success[0].RequestTxn);
     }
 
     [Fact]

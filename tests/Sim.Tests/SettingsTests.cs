@@ -19,6 +19,7 @@ public sealed class SettingsTests
         ("they need what is not simulated", "ClusterDiscovery ReadCpuLimit KeyProtection LeaseClock"),
         ("they give up a promise that is checked", "UnsafeNoFsync StrictReconfigCheck"),
         ("they change only messages or costs", "WarningApplyDuration ClientToolFlags BcryptCost"),
+        ("it only rejects requests before they are proposed", "IsV2Explicit"),
         ("it acts every five minutes, and a run is shorter", "AutoCompactionRevisions"));
 
     [Fact]

@@ -55,6 +55,7 @@ internal static class DrawnSettings
             CorruptCheckInterval = chance.Milliseconds(2000, 60_000),
             CompactHashCheckInterval = chance.Milliseconds(2000, 60_000),
             HoldClusterVersion = Mostly(),
+            IsV2Explicit = true,
             MaxClusterVersion = Mostly() ? MemberOptions.OwnVersion : chance.OneOf(ClusterVersion.V35, ClusterVersion.V36),
             // No flag sets this one, so all members have the same.
             LeaseCheckpointInterval = TimeSpan.FromSeconds(SimRandom.For(plan.Seed, "checkpoints").OneOf(1, 1, 2, 300)),

@@ -51,7 +51,8 @@ internal static class OptionRules
         // A member that is still to discover the others does not know them yet.
         if (options.InitialCluster.Length == 0 && options.Discovery.Ways == 0)
             options.InitialCluster = string.Join(',', options.InitialAdvertisePeerUrls.Select(url => $"{options.Name}={EndpointUrls.Print(url)}"));
-        if (options.V2Deprecation != "not-yet" && !options.Explicit.Contains("enable-v2"))
+        options.Member.IsV2Explicit = options.Explicit.Contains("enable-v2");
+        if (options.V2Deprecation != "not-yet" && !options.Member.IsV2Explicit)
             options.EnableV2 = false;
     }
 

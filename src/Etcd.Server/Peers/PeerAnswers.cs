@@ -8,6 +8,7 @@ using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Repairing;
+using Etcd.Server.V2;
 using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
@@ -26,6 +27,8 @@ internal sealed class PeerAnswers(
 
     public bool SealsKeys { get; init; }
 
+    public WayBack? WayBack { get; init; }
+
     public ulong ClusterId => clusterId;
 
     public IReadOnlyList<StoredMember> Members => rooms.Cluster.Current.Members;
@@ -35,7 +38,11 @@ internal sealed class PeerAnswers(
         rooms.Cluster.Current.Version?.ToString() ?? "not_decided",
         StorageVersion.Reported(new(rooms.Backend), rooms.Cluster.Current))
     {
-        Features = [.. Feature.Own.Concat(SealsKeys ? [Feature.SealsKeys] : []).Select(static feature => feature.Name)],
+        Features =
+        [
+            .. Feature.Own.Concat(SealsKeys ? [Feature.SealsKeys] : []).Concat(WayBack is { CameFromGo: true } ? [Feature.CameFromGo] : [])
+                .Select(static feature => feature.Name),
+        ],
         V2Index = rooms.V2.HasUserData ? null : rooms.V2.Index,
     };
 

@@ -15,8 +15,8 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, V2StartIndex startIndex, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids,
-    LoopInbox inbox, ReadBarrier barrier, TimeProvider clock)
+    V2Store store, V2StartIndex startIndex, WayBack wayBack, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer,
+    RequestIdGenerator ids, LoopInbox inbox, ReadBarrier barrier, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -38,6 +38,8 @@ internal sealed class V2Calls(
                 StatusCode.FailedPrecondition,
                 $"etcdserver: member {absent.Name} is down and may run etcd 3.6, which crashes at a v2 write; start or remove it first"));
         }
+        if (!store.HasUserData && wayBack.Rejection is { } closing)
+            throw new EtcdException(closing);
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
         if (await startIndex.FindAsync(cancellationToken) is { } index)

@@ -63,6 +63,30 @@ public sealed class V2Tests
         Assert.NotNull((await restarted.ProposeV2Async(new Request { Method = "QGET", Path = "/1" }, CancellationToken.None)).Event);
     }
 
+    [Fact]
+    public async Task FirstWrite_AfterTheLastMemberOfGoHasMoved_NeedsTheFlagAtEveryMember()
+    {
+        await using var cluster = new TestCluster();
+        cluster.Network.Disguises = static (url, versions) => url == TestCluster.PeerUrl("c") ? new PeerVersions("3.7.1", versions.Cluster) : versions;
+        await cluster.StartAsync("a", "b", "c");
+        await Wait.UntilAsync(() => cluster["a"].PeerAnswers.Versions.Features!.Contains("came-from-go"));
+        await cluster.StopAsync("c");
+        cluster.Network.Disguises = static (_, versions) => versions;
+        Member moved = await cluster.StartOneAsync("c", "");
+        await Wait.UntilAsync(() => moved.PeerAnswers.Versions.Features!.Contains("came-from-go"));
+        foreach (string name in (string[])["a", "b", "c"])
+            await cluster.StopAsync(name);
+
+        Member alone = await cluster.StartOneAsync("c", "");
+        EtcdException rejection =
+            await Assert.ThrowsAsync<EtcdException>(async () => await alone.ProposeV2Async(Put("/1/k", "x"), CancellationToken.None));
+        Assert.EndsWith("--enable-v2", rejection.Message, StringComparison.Ordinal);
+
+        Member allowed = await cluster.StartOneAsync("a", "", settings: static options => options with { IsV2Explicit = true });
+        await allowed.Ready;
+        Assert.NotNull((await allowed.ProposeV2Async(Put("/1/k", "x"), CancellationToken.None)).Event);
+    }
+
     [Theory]
     [InlineData("a", false)]
     [InlineData("c", false)]

@@ -2,4 +2,4 @@
 [assembly: SystemTest]
 [assembly: Trait("Runs", "Alone")]
 [assembly: Trait("Needs", "curl discovery.etcd.io:etcd-discovery etcd:etcd-server etcdctl:etcd-client openssl python3-etcd")]
-[assembly: Trait("Needs", "unshare:util-linux systemd @etcd-3.5 @openssl-1.1 @openssl-3.5 @openssl-pq")]
+[assembly: Trait("Needs", "unshare:util-linux systemd zstd @etcd-3.5 @openssl-1.1 @openssl-3.5 @openssl-pq")]

@@ -1,13 +1,16 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
 using Etcd.Audit.Records;
+using Etcd.Cryptography;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Tokens;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -25,6 +28,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     /// <summary>A password can be changed on a full member, too, unless its hash is absurdly long.</summary>
     private const int UsualChangeBytes = 1024;
 
+    private const int DecoyBytes = 24;
+
     // Weak, so that what was remembered goes with the connection.
     private readonly ConditionalWeakTable<ClientConnection, LoginMemory> _memories = [];
     private readonly DisputedRequests _disputed = new(member);
@@ -37,7 +42,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Login },
         new(Service, "UserAdd", UserAddAsync)
         {
-            Right = rights.RootForChange, Cost = Costs.Small, NeedsLeader = true, Verb = Verbs.UserAdd,
+            Right = rights.ChangeUsers, Cost = Costs.Small, NeedsLeader = true, Verb = Verbs.UserAdd,
         },
         // Users may see themselves and their roles, which the state machine checks.
         Listing("UserGet", Verbs.UserGet, RequestKind.AuthUserGet, rights.User, static (call, view) =>
@@ -49,7 +54,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("UserDelete", Verbs.UserDelete, RequestKind.AuthUserDelete),
         new(Service, "UserChangePassword", ChangePasswordAsync)
         {
-            Right = rights.RootForChange,
+            Right = rights.ChangeUsers,
             Cost = Costs.Small,
             NeedsLeader = true,
             Verb = Verbs.UserChangePassword,
@@ -62,14 +67,11 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("RoleRevokePermission", Verbs.RoleRevokePermission, RequestKind.AuthRoleRevokePermission),
     ];
 
-    /// <summary>Etcd 3.4 does not know the field for a hash: it hashes where it applies.</summary>
-    private bool ClusterKnowsHashes => member.Cluster.Current.Version is not { } version || version >= ClusterVersion.V35;
-
     private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
     private Rpc Replicated(string name, Verb verb, RequestKind kind) => new(Service, name, call => CheckAndProposeAsync(call, kind))
     {
-        Right = rights.RootForChange,
+        Right = rights.ChangeUsers,
         Cost = Costs.Small,
         Verb = verb,
         NeedsLeader = true,
@@ -129,8 +131,9 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             return full;
         if (AuthStore.ValidateName(request.Name) is { } invalid)
             return invalid;
-        (request.Password, request.HashedPassword) =
-            request.Options is { NoPassword: true } ? ("", "") : await PrepareForLogAsync(request.Password, call.CancellationToken);
+        bool hasPassword = request.Options is not { NoPassword: true };
+        request.HashedPassword = hasPassword ? await member.HashPasswordAsync(request.Password, call.CancellationToken) : "";
+        request.Password = hasPassword ? ClearTextFor(request.Password) : "";
         return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.AuthUserAdd, request));
     }
 
@@ -142,9 +145,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         if (request.Password.Length > 0)
         {
             request.HashedPassword = await HashForChangeAsync(request, call.CancellationToken);
-            // Etcd 3.4 needs the password itself. Later releases prefer the hash.
-            if (ClusterKnowsHashes)
-                request.Password = "";
+            request.Password = ClearTextFor(request.Password);
         }
         else if (_disputed.CheckHash(request.HashedPassword) is { } disputed)
         {
@@ -165,12 +166,11 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             : fresh;
     }
 
-    /// <summary>Puts a password in the one form that every member of the cluster reads.</summary>
-    private async ValueTask<(string Password, string Hash)> PrepareForLogAsync(string password, CancellationToken cancellationToken)
-    {
-        // Etcd 3.4 hashes an empty password itself, and later releases need its hash.
-        if (ClusterKnowsHashes || password.Length == 0)
-            return ("", await member.HashPasswordAsync(password, cancellationToken));
-        return Bcrypt.Validate(password) is { } invalid ? throw new EtcdException(invalid) : (password, "");
-    }
+    /// <summary>What an entry carries beside a password's hash. Go's 3.4 ignores the hash, and needs the password itself.</summary>
+    /// <remarks>While no member runs 3.4 but the cluster version allows it, the entry has a random text instead. A 3.4 that later
+    /// replays the entry would otherwise set the empty password.</remarks>
+    private string ClearTextFor(string password) =>
+        password.Length == 0 || member.Cluster.Current.Version is not { } version || version >= ClusterVersion.V35 ? ""
+        : member.DissentOn(Dispute.Password) >= Dissent.Unknown ? password
+        : Convert.ToBase64String(SecureRandom.GetBytes(DecoyBytes));
 }

@@ -143,7 +143,7 @@ internal sealed class SegmentWriter(
         {
             if (await entries.ReadAsync(head.LastIndex + 1, last, _payload, segmentBytes(), cancellationToken) is not { } entry)
                 return await StartChainAsync(timeline: null, cancellationToken);
-            (reached, fingerprint) = (entry.Index, SegmentPayload.Fingerprint(entry));
+            (reached, fingerprint) = (entry.Index, UnarchivedEntries.FingerprintOf(entry));
         }
         bool isInPlace = await chain.IsHeadInPlaceAsync(cancellationToken);
         Planted.Bug("ArchiveIgnoresLostRace", ref isInPlace, wrong: true);

@@ -3,6 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Feed;
+using Etcd.Store.Apply;
 
 namespace Etcd.Server.Archiving;
 
@@ -56,17 +57,21 @@ internal sealed class UnarchivedEntries : IDisposable
     public IDisposable KeepAlso(ulong index) => _feed.Subscribe(index);
 
     /// <param name="index">Is applied.</param>
-    /// <returns>Empty if the entry has left the log.</returns>
+    /// <returns>Empty if the entry has left the log, or has a password.</returns>
     public async Task<string> FingerprintAsync(ulong index, CancellationToken cancellationToken)
     {
         if (index < _storage.FirstIndex)
             return "";
         using FeedSubscription reader = _feed.Subscribe(index);
         FeedBatch batch = await reader.ReadAsync(cancellationToken);
-        return batch.FollowsGap ? "" : SegmentPayload.Fingerprint(batch.Entries[0]);
+        return batch.FollowsGap ? "" : FingerprintOf(batch.Entries[0]);
     }
 
-    /// <summary>Writes applied entries into a payload, until the last one or until it has enough bytes.</summary>
+    /// <summary>An entry with a password has none, because its checksum would help to guess the password.</summary>
+    public static string FingerprintOf(in Entry entry) => ClearPasswords.AreIn(entry) ? "" : SegmentPayload.Fingerprint(entry);
+
+    /// <summary>Writes applied entries into a payload, until the last one or until it has enough bytes. Passwords are
+    /// written as hashes.</summary>
     /// <returns>The last entry that was written; null if the first has left the log.</returns>
     public async Task<Entry?> ReadAsync(
         ulong first, ulong last, ArrayBufferWriter<byte> payload, int enoughBytes, CancellationToken cancellationToken)
@@ -81,7 +86,7 @@ internal sealed class UnarchivedEntries : IDisposable
             for (int i = 0; i < batch.Entries.Count; i++)
             {
                 Entry entry = batch.Entries[i];
-                SegmentPayload.Write(payload, entry);
+                SegmentPayload.Write(payload, ClearPasswords.Remove(entry));
                 written = entry;
                 if (entry.Index == last)
                     _appendedAtLastRead = appended;

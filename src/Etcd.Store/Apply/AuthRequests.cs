@@ -106,7 +106,7 @@ internal sealed class AuthRequests(AuthStore auth, MvccStore mvcc)
         logged.Respond(refusal is null ? ApplyResult.Done(mvcc.AppliedRevision, response?.ToByteArray()) : ApplyResult.Refused(refusal));
 
     // A salt need not be secret, only unlike any other. It must not depend on the password, which it would help to guess.
-    private static byte[] Salt(string userName, ulong requestId, ulong index)
+    internal static byte[] Salt(string userName, ulong requestId, ulong index)
     {
         byte[] name = Encoding.UTF8.GetBytes(userName);
         byte[] seed = new byte[2 * sizeof(ulong) + name.Length];

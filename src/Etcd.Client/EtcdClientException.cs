@@ -78,7 +78,7 @@ public class EtcdClientException : Exception
         StatusCode.Unavailable => !KnownErrors.Matches(status.Message, EtcdError.NoLeader),
         // The server's limits are checked before the write, and the client's limit for responses after it.
         StatusCode.ResourceExhausted => status.Message.StartsWith("grpc: received message larger than max", StringComparison.Ordinal),
-        // The other cluster has carried it out.
+        // The other cluster has carried it out if the connection changed after its id was checked.
         StatusCode.FailedPrecondition => status.Message.StartsWith(ClusterIdCheck.Mismatch, StringComparison.Ordinal),
         _ => false,
     };

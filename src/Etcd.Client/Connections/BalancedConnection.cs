@@ -91,21 +91,22 @@ internal sealed class BalancedConnection : IConnection
                     await FetchTokenAsync(stale: null, attempts, cancellationToken).ConfigureAwait(false);
                 Endpoint? endpoint = null;
                 long? outage = null;
+                bool isSent = false;
                 string? token = isAuthenticate ? null : _tokens.Current;
                 try
                 {
                     endpoint = await _pool.NextAsync(attempts.Token).ConfigureAwait(false);
                     outage = endpoint.Channel.Outage;
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
-                    UnaryCall<TResponse> call = endpoint.Channel.Start(method, request, attempt, cancellationToken);
-                    endpoint.Silence.CallBegan();
+                    if (!options.IsRepeatable && _pool.Cluster.IsInDoubt(endpoint))
+                    {
+                        await IdentifyAsync(endpoint, attempt, cancellationToken).ConfigureAwait(false);
+                        attempt = attempt with { Timeout = attempts.RemainingTime() };
+                    }
+                    isSent = true;
+                    UnaryCall<TResponse> call = Begin(endpoint, method, request, attempt, cancellationToken);
                     await call.Ended;
-                    endpoint.Silence.CallEnded();
-                    TResponse response = call.Finish(cancellationToken);
-                    endpoint.Silence.ReportResponse();
-                    endpoint.ReportReachable();
-                    _pool.Cluster.Check(endpoint, response);
-                    return response;
+                    return Finish(endpoint, call, cancellationToken);
                 }
                 catch (NoConnectionException problem)
                 {
@@ -128,7 +129,7 @@ internal sealed class BalancedConnection : IConnection
                     endpoint?.ReportReachable();
                     attempts.ReportFailure(status);
                     bool needsToken = !isAuthenticate && _tokens.WouldHelp(status, options.Metadata);
-                    bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count);
+                    bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, isSent ? options : Calls.Repeatable, _pool.Count);
                     bool isCutOff = status.Code == StatusCode.Unavailable && !RetryPolicy.IsAnswer(problem);
                     if (!mayRepeat && isCutOff && endpoint is { Silence.IsSilent: true })
                         throw new RpcException(new GrpcStatus(status.Code, "the member does not respond"), new StuckCall(endpoint.Text));
@@ -192,6 +193,44 @@ internal sealed class BalancedConnection : IConnection
                 pinned.Dispose();
         }
         _pool.Dispose();
+    }
+
+    private static UnaryCall<TResponse> Begin<TRequest, TResponse>(
+        Endpoint endpoint, GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)
+        where TRequest : IMessage
+        where TResponse : class, IMessage<TResponse>
+    {
+        UnaryCall<TResponse> call = endpoint.Channel.Start(method, request, options, cancellationToken);
+        endpoint.Silence.CallBegan();
+        return call;
+    }
+
+    private TResponse Finish<TResponse>(Endpoint endpoint, UnaryCall<TResponse> call, CancellationToken cancellationToken)
+        where TResponse : class, IMessage<TResponse>
+    {
+        endpoint.Silence.CallEnded();
+        TResponse response = call.Finish(cancellationToken);
+        endpoint.Silence.ReportResponse();
+        endpoint.ReportReachable();
+        _pool.Cluster.Check(endpoint, response);
+        return response;
+    }
+
+    /// <summary>Asks for the cluster's id before a write. The list of members needs neither a quorum nor a right to any key.</summary>
+    /// <exception cref="RpcException">It is another cluster's, or the member does not serve.</exception>
+    private async Task IdentifyAsync(Endpoint endpoint, CallOptions options, CancellationToken cancellationToken)
+    {
+        UnaryCall<MemberListResponse> call = Begin(endpoint, ClusterMethods.MemberList, new MemberListRequest(), options, cancellationToken);
+        await call.Ended;
+        try
+        {
+            Finish(endpoint, call, cancellationToken);
+        }
+        catch (RpcException problem) when (RetryPolicy.IsAnswer(problem) && !RetryPolicy.IsTemporary(problem.Status.Code))
+        {
+            return; // A member that rejects this caller rejects the write too, and with the error that the caller needs.
+        }
+        endpoint.AnsweredOn = endpoint.Channel.Connections;
     }
 
     /// <summary>A login needs a quorum and takes time, so calls that need no quorum, and lease renewals, keep a token that is only in

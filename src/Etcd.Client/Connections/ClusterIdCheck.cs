@@ -31,12 +31,18 @@ internal sealed class ClusterIdCheck
     public static bool IsReplacement(EtcdClientException problem) =>
         IsMismatch(problem) && problem.Description.EndsWith(Replaced, StringComparison.Ordinal);
 
+    /// <summary>Whether a write at that endpoint could reach another cluster than the earlier calls did.</summary>
+    public bool IsInDoubt(Endpoint endpoint) => Volatile.Read(ref _id) is not 0 and var id
+        && (endpoint.Channel.IsConnected != true || endpoint.AnsweredOn != endpoint.Channel.Connections
+            || (endpoint.ClusterId != 0 && endpoint.ClusterId != id));
+
     /// <exception cref="RpcException">The response is from another cluster.</exception>
     public void Check(Endpoint endpoint, IMessage? response)
     {
         // A proxy leaves the id out of answers that it makes itself.
         if (HeaderOf(response) is not { ClusterId: not 0 and var id, Revision: var revision })
             return;
+        endpoint.AnsweredOn = endpoint.Channel.Connections;
         if (id != _id || id != endpoint.ClusterId)
             CheckId(endpoint, id);
         for (long highest = Volatile.Read(ref _highestRevision); highest < revision;)

@@ -44,6 +44,9 @@ internal sealed class Endpoint : IDisposable
     /// <summary>The cluster of its last answer; 0 before the first.</summary>
     public ulong ClusterId { get; set; }
 
+    /// <summary>The <see cref="GrpcChannel.Connections"/> at its last answer.</summary>
+    public long AnsweredOn { get; set; }
+
     /// <summary>It gets calls only if no other member can take them.</summary>
     public bool IsAvoided => Silence.IsSilent || (Volatile.Read(ref _avoidedUntil) is not 0 and var until && _time.GetTimestamp() < until);
 

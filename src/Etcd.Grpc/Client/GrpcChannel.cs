@@ -56,6 +56,9 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     /// <summary>Identifies the current period without a connection; null if the last attempt to connect succeeded.</summary>
     public long? Outage => _hasConnected ? null : Interlocked.Read(ref _connections);
 
+    /// <summary>How many connections it has made.</summary>
+    public long Connections => Interlocked.Read(ref _connections);
+
     /// <summary>Whether the newest connection is still open; null before the first.</summary>
     public bool? IsConnected => _newestSocket?.Connected;
 

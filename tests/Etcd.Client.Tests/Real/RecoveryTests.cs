@@ -127,6 +127,8 @@ public class RecoveryTests(RealEtcdFixture fixture)
 
         Assert.StartsWith("cluster ID mismatch", problem.Cause, StringComparison.Ordinal);
         Assert.Equal((other.Endpoint, true), (problem.Endpoint, problem.MayHaveBeenCarriedOut));
+        using var theirs = new EtcdClient(other.Endpoint);
+        Assert.Null(await theirs.Kv.GetStringAsync("recovery/cluster", Cancelled));
         for (int i = 0; i < 4; i++)
             Assert.Equal("ours", await client.Kv.GetStringAsync("recovery/cluster", Cancelled));
     }

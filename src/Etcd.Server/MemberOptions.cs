@@ -81,14 +81,7 @@ public sealed record MemberOptions
     public bool StrictReconfigCheck { get; set; } = true;
 
     /// <summary>Compare the key space with the other members before serving.</summary>
-    public bool InitialCorruptCheck { get => GivenInitialCorruptCheck ?? true; set => GivenInitialCorruptCheck = value; }
-
-    /// <summary>Null if the settings do not mention the check.</summary>
-    internal bool? GivenInitialCorruptCheck { get; private set; }
-
-    /// <summary>A member of a running cluster with a larger database skips that comparison, unless it was asked for: all members would
-    /// read their whole database at every restart.</summary>
-    internal long MostInitialCheckBytes { get; set; } = 256 << 20;
+    public bool InitialCorruptCheck { get; set; } = true;
 
     /// <summary>Of a slow disk that has other work, too.</summary>
     internal long LeastHashBytesPerSecond { get; init; } = 20_000_000;

@@ -32,8 +32,8 @@ internal sealed class StartCheck(
     // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
     private readonly bool _isFounder = booted.HadNoLeader && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
     private bool _hasPassed;
-    private OwedComparison _owed = marks.OwedComparison;
-    private volatile bool _foundDifference = options.InitialCorruptCheck && marks.OwedComparison == OwedComparison.Hashes;
+    private bool _hashHasDiffered = marks.HashDiffers;
+    private volatile bool _foundDifference = options.InitialCorruptCheck && marks.HashDiffers;
 
     private enum Verdict
     {
@@ -50,20 +50,13 @@ internal sealed class StartCheck(
 
     private int Quorum => Cluster.Quorum;
 
-    private bool IsLarge => booted.Rooms.Backend.SizeBytes > options.MostInitialCheckBytes;
-
-    private bool IsSkipped => IsLarge && options.GivenInitialCorruptCheck is null && !_isFounder && _owed == OwedComparison.None;
-
     private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
 
     /// <summary>Before raft starts, with the members that run: one that a quorum contradicts must not get the chance to lead.</summary>
     /// <returns>Why it must not start; null if it may.</returns>
     public async Task<BootException?> BeforeJoiningAsync(CancellationToken cancellationToken)
     {
-        // Once it has seen a leader, its next start cannot tell that it is a founder.
-        if (options.InitialCorruptCheck && _isFounder && IsLarge)
-            await OweAsync(OwedComparison.Revisions);
-        if (!options.InitialCorruptCheck || _isFounder || IsSkipped || Cluster.Members.Count < 2)
+        if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2)
             return null;
         // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
@@ -81,7 +74,7 @@ internal sealed class StartCheck(
         bool isOutvoted = peers.Where(static peer => peer.Differs).GroupBy(static peer => peer.Hash!.Hash).Any(alike => alike.Count() >= Quorum);
         if (!isOutvoted)
             return null;
-        await OweAsync(OwedComparison.Hashes);
+        await SaveAsync(hashDiffers: true);
         return Inconsistent(peers);
     }
 
@@ -108,9 +101,8 @@ internal sealed class StartCheck(
                 _hasPassed = !givesUp;
                 break;
             }
-            bool hashDiffers = peers.Any(static peer => peer.Likeness == Likeness.Other);
-            if (_foundDifference)
-                await OweAsync(hashDiffers ? OwedComparison.Hashes : OwedComparison.Revisions);
+            if (_foundDifference && peers.Any(static peer => peer.Likeness == Likeness.Other))
+                await SaveAsync(hashDiffers: true);
             // Twice in a row: hashes of Go's etcd can be wrong during a compaction.
             if (verdict == Verdict.Exit && before == Verdict.Exit)
             {
@@ -124,23 +116,21 @@ internal sealed class StartCheck(
         if (!_hasPassed)
             return;
         _foundDifference = false;
-        await SaveAsync(OwedComparison.None);
+        await SaveAsync(hashDiffers: false);
     }
 
-    private Task OweAsync(OwedComparison owed) => owed > _owed ? SaveAsync(owed) : Task.CompletedTask;
-
-    private async Task SaveAsync(OwedComparison owed)
+    private async Task SaveAsync(bool hashDiffers)
     {
-        if (_owed == owed)
+        if (_hashHasDiffered == hashDiffers)
             return;
-        _owed = owed;
+        _hashHasDiffered = hashDiffers;
         try
         {
-            await options.Executor.RunBlockingAsync(() => marks.OwedComparison = owed);
+            await options.Executor.RunBlockingAsync(() => marks.HashDiffers = hashDiffers);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Warn("failed to save whether the next start must compare this member's data", LogField.Error(failure));
+            log.Warn("failed to save whether this member's hash has differed", LogField.Error(failure));
         }
     }
 
@@ -163,11 +153,6 @@ internal sealed class StartCheck(
         try
         {
             await readBarrier(stopping); // Only then does this member know who the voters are, and have the data.
-            if (IsSkipped)
-            {
-                log.Info("the database is too large to be compared at each start; --initial-corrupt-check=true does so all the same");
-                return new Round([], Verdict.Serve, TimeSpan.Zero);
-            }
             long began = clock.GetTimestamp(), revision = booted.Rooms.Mvcc.CurrentRevision;
             IReadOnlyList<ComparedPeer> peers = await CompareAsync(stopping);
             return new Round(peers, Judge(peers, wasWritten: booted.Rooms.Mvcc.CurrentRevision != revision), clock.GetElapsedTime(began));
@@ -186,8 +171,7 @@ internal sealed class StartCheck(
         try
         {
             IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
-            bool needsHash = _owed == OwedComparison.Hashes;
-            return await CollectAsync([.. comparison.Begin(others, _isFounder, needsHash, round.Token)]);
+            return await CollectAsync([.. comparison.Begin(others, _isFounder, needsHash: _hashHasDiffered, round.Token)]);
         }
         finally
         {

@@ -9,17 +9,8 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
     public bool NeedsRepair { get => files.FileExists(NeedsRepairPath); set => Set(NeedsRepairPath, value); }
 
-    public OwedComparison OwedComparison
-    {
-        get => files.FileExists(HashDiffersPath) ? OwedComparison.Hashes
-            : files.FileExists(NeedsComparisonPath) ? OwedComparison.Revisions
-            : OwedComparison.None;
-        set
-        {
-            Set(HashDiffersPath, value == OwedComparison.Hashes);
-            Set(NeedsComparisonPath, value != OwedComparison.None);
-        }
-    }
+    /// <summary>A hash has differed from another member's at the same revision, so only equal hashes clear this one.</summary>
+    public bool HashDiffers { get => files.FileExists(HashDiffersPath); set => Set(HashDiffersPath, value); }
 
     /// <summary>The log lacks entries that this member has acknowledged.</summary>
     public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
@@ -35,8 +26,6 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     public string LostEntriesPath => PathOf(MemberLayout.LostEntries);
 
     private string NeedsRepairPath => PathOf(MemberLayout.NeedsRepair);
-
-    private string NeedsComparisonPath => PathOf(MemberLayout.NeedsComparison);
 
     private string HashDiffersPath => PathOf(MemberLayout.HashDiffers);
 

@@ -15,7 +15,7 @@ public static class MemberLayout
 
     public const string DamagedDatabase = "damaged.db", DamagedDatabaseIsEncrypted = DamagedDatabase + ".encrypted";
 
-    public const string ArchiveClaim = "archive.json", NeedsComparison = "needs-comparison", HashDiffers = "hash-differs";
+    public const string ArchiveClaim = "archive.json", HashDiffers = "hash-differs";
 
     /// <summary>Every etcd, in Go too, deletes the files that begin with <c>db.tmp</c> when it starts.</summary>
     public const string Reserve = "db.tmp.reserve", ProofDatabase = "db.tmp.proof";
@@ -59,7 +59,7 @@ public static class MemberLayout
         new(Place.Member, Removed, Content.None, Deleter.Operator),
         new(Place.Member, FencePrefix + "*", Content.None, Deleter.Nobody),
         new(Place.Member, NeedsRepair, Content.None, Deleter.Member),
-        new(Place.Member, NeedsComparison, Content.None, Deleter.Member),
+        new(Place.Member, "needs-comparison", Content.None, Deleter.Operator), // Stored by sharp.7.
         new(Place.Member, HashDiffers, Content.None, Deleter.Member),
         new(Place.Member, LostEntries, Content.None, Deleter.Operator),
         new(Place.Member, HasV2Keys, Content.None, Deleter.Operator),

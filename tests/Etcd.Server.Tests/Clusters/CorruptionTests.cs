@@ -131,14 +131,9 @@ public sealed class CorruptionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Restart_WithALargeDatabase_HasItHashedOnlyIfTheCheckWasAskedFor(bool isAskedFor)
+    public async Task Restart_HasTheDatabaseHashed_UnlessTheCheckIsOff(bool isOn)
     {
-        await using var cluster = new TestCluster
-        {
-            Settings = options => isAskedFor
-                ? options with { MostInitialCheckBytes = 1, InitialCorruptCheck = true }
-                : options with { MostInitialCheckBytes = 1 },
-        };
+        await using var cluster = new TestCluster { Settings = options => isOn ? options : options with { InitialCorruptCheck = false } };
         await cluster.StartAsync("a", "b", "c");
         await cluster["a"].PutSoonAsync("k");
         await cluster.AssertSameStateAsync();
@@ -152,7 +147,7 @@ public sealed class CorruptionTests
 
         await (await cluster.StartOneAsync("b", "")).Ready;
 
-        Assert.Equal(isAskedFor, hashes > 0);
+        Assert.Equal(isOn, hashes > 0);
     }
 
     [Fact]

@@ -66,13 +66,13 @@ public sealed class DifferentDataTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task LargeMember_ThatExitedForAnOlderSnapshot_ExitsAtItsNextStartToo()
+    public async Task Member_ThatExitedForAnOlderSnapshot_ExitsAtItsNextStartToo()
     {
         await RestoreWithAnOlderMemberAsync();
-        await (await StartLargeAsync("c")).RefusalAsync();
+        await (await StartAsync("c")).RefusalAsync();
         await _cluster.StopAsync("c");
 
-        Member again = await StartLargeAsync("c");
+        Member again = await StartAsync("c");
 
         Assert.EndsWith("found data inconsistency with peers", (await again.RefusalAsync()).Message, StringComparison.Ordinal);
     }
@@ -83,7 +83,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
         _cluster.Network.DelaysHash = static (_, token) => Task.Delay(Timeout.Infinite, token);
         await RestoreWithAnOlderMemberAsync();
 
-        Member older = await StartLargeAsync("c");
+        Member older = await StartAsync("c");
 
         string fix = (await older.RefusalAsync()).Fix;
         Assert.StartsWith("c (this member): revision 2, 1 keys; a: revision 3", fix, StringComparison.Ordinal);
@@ -95,7 +95,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
     {
         await RestoreOtherContentAsync("c");
         await StartQuorumAsync(await SnapshotWithAsync("same-revision"));
-        await (await StartLargeAsync("c")).RefusalAsync();
+        await (await StartAsync("c")).RefusalAsync();
         await _cluster.StopAsync("c");
         var hashesAreQuick = new TaskCompletionSource();
         int questions = 0;
@@ -105,7 +105,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
             return hashesAreQuick.Task.WaitAsync(token);
         };
 
-        Member again = await StartLargeAsync("c");
+        Member again = await StartAsync("c");
         // Two before raft starts, two that time out, and the next round.
         await Wait.UntilAsync(() => again.IsReady || Volatile.Read(ref questions) > 4, "no second round");
 
@@ -167,9 +167,6 @@ public sealed class DifferentDataTests : IAsyncDisposable
 
     private Task<Member> StartAsync(string name) => _cluster.StartOneAsync(name, Backups.Three);
 
-    private Task<Member> StartLargeAsync(string name) =>
-        _cluster.StartOneAsync(name, Backups.Three, settings: static options => options with { MostInitialCheckBytes = 1 });
-
     /// <summary>a and b serve; c has not started.</summary>
     private async Task RestoreWithAnOlderMemberAsync()
     {
@@ -190,7 +187,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
     {
         await _cluster.RestoreAsync("a", snapshot);
         await _cluster.RestoreAsync("b", snapshot);
-        Member a = await StartLargeAsync("a"), b = await StartLargeAsync("b");
+        Member a = await StartAsync("a"), b = await StartAsync("b");
         await Wait.UntilAsync(() => a.IsReady && b.IsReady, "no quorum");
     }
 

@@ -34,9 +34,7 @@ internal static class UpkeepFlags
         Duration("watch-progress-notify-interval", Upkeep, "10m", "Duration of periodical watch progress notification.", static (o, v) => o.Api.WatchProgressInterval = v) with { Since = "3.6" },
 
         Bool(
-            "initial-corrupt-check", Upkeep, true,
-            "Compare the keys with those of the other members before serving clients. Unless it is given, a restart skips that beyond "
-            + "256 MiB.",
+            "initial-corrupt-check", Upkeep, true, "Compare the keys with those of the other members before serving clients.",
             static (o, v) => o.Member.InitialCorruptCheck = v) with { Since = Setting.OnlyHere },
         Duration("corrupt-check-time", Upkeep, "12h", "Time between two comparisons of the keys of all members (0 is off).", static (o, v) => o.Member.CorruptCheckInterval = v) with { Since = "3.6" },
         Bool("compact-hash-check", Upkeep, true, "Let the leader compare the hashes that each member computes when it compacts.", static (o, v) => o.CompactHashCheck = v) with { Since = Setting.OnlyHere },

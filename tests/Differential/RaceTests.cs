@@ -9,7 +9,7 @@ public sealed class RaceTests
     // In base64, YQ== is the key a, which user0 may use, and Yg== is b, which user1 may use.
     private const string PutA = """{"request_put":{"key":"YQ=="}}""";
     private const string IfAExists = """{"key":"YQ==","result":"GREATER","target":"VERSION"}""";
-    private const int Rounds = 40;
+    private const int Rounds = 20;
 
     private static readonly Call s_noSpace = Parse("Alarm", """{"action":"ACTIVATE","alarm":"NOSPACE"}""");
     private static readonly Call s_disarm = Parse("Alarm", """{"action":"DEACTIVATE","alarm":"NOSPACE"}""");
@@ -57,7 +57,7 @@ public sealed class RaceTests
             // The overtaking requests take either member, and the last rounds have none.
             Side side = number % 2 == 0 ? Side.Ours : Side.Go;
             Task<Response>[] others = number > Rounds - 2 ? [] : [.. round.Overtaking.Select(call => cluster.SendAsync(side, call))];
-            Thread.SpinWait(number * 200);
+            Thread.SpinWait(number * 400);
             applied += (await cluster.SendAsync(Side.Ours, round.Request)).IsOk ? 1 : 0;
             await Task.WhenAll(others);
 

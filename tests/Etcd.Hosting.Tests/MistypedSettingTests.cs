@@ -36,12 +36,32 @@ public sealed class MistypedSettingTests : IDisposable
     [InlineData("# name: a\n")]
     [InlineData("---\n")]
     [InlineData("{}")]
-    public void ConfigFile_WithoutSettings_IsWarnedOf(string content)
+    public void ConfigFile_WithoutSettings_FoundsNoMember(string content)
     {
         File.WriteAllText(_folder.Combine("etcd.yml"), content);
         ParsedCommandLine parsed = Parse("ETCD_CONFIG_FILE", _folder.Combine("etcd.yml"));
-        Assert.Null(parsed.Failure);
-        Assert.Contains("has no settings", Assert.Single(Warnings(parsed)), StringComparison.Ordinal);
+        Assert.Contains("has no settings", parsed.Failure, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("encryption_key: file:k", "", "", "encryption_key is not a setting; write encryption-key")]
+    [InlineData("audit_log_path: a.log", "", "", "audit_log_path is not a setting; write audit-log-path")]
+    [InlineData("name: a", "ETCD_ARCHIVE_URL", "", "ETCD_ARCHIVE_URL would be ignored because of --config-file; set archive-url in")]
+    [InlineData("name: a", "", "--encryption-key=file:k", "--encryption-key would be ignored because of --config-file")]
+    [InlineData("", "ETCD_ENCRYPTON_KEY", "", "ETCD_ENCRYPTON_KEY is not a setting; write ETCD_ENCRYPTION_KEY")]
+    [InlineData("archive-url: file:///a", "ETCD_ARCHIVE_URL", "", null)]
+    [InlineData("name: a", "ETCD_DATA_DIR", "--name=b", null)]
+    public void Safeguard_ThatWouldBeIgnored_StopsTheStart(string file, string variable, string flag, string? expected)
+    {
+        File.WriteAllText(_folder.Combine("etcd.yml"), file);
+        string[] flags = [file.Length > 0 ? $"--config-file={_folder.Combine("etcd.yml")}" : "--name=a", flag.Length > 0 ? flag : "--name=a"];
+
+        string? failure = CommandLine.Parse(flags, new Dictionary<string, string>(StringComparer.Ordinal) { [variable] = "file:///b" }).Failure;
+
+        if (expected is null)
+            Assert.Null(failure);
+        else
+            Assert.Contains(expected, failure, StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Dispose();

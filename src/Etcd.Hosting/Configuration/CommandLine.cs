@@ -38,8 +38,9 @@ public static class CommandLine
         {
             notices.Clear();
             notices.AddRange(ConfigFile.Announce(file, parsed.Options.Explicit, environment.Keys));
+            ServerOptions ofFlags = parsed.Options;
             parsed = parsed with { Options = new ServerOptions { ConfigFile = file } };
-            refused = ConfigFile.Apply(file, parsed.Options, notices);
+            refused = ConfigFile.Apply(file, parsed.Options, notices) ?? Safeguards.FindDropped(parsed.Options, ofFlags, environment);
         }
         else
         {

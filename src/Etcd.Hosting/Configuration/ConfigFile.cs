@@ -8,6 +8,8 @@ namespace Etcd.Hosting.Configuration;
 /// <summary>Reads the YAML (or JSON) file of <c>--config-file</c>: its keys are the names of the flags, those of TLS in sections.</summary>
 internal static class ConfigFile
 {
+    private const string DefaultDataDirectory = "default.etcd";
+
     /// <summary>What the log should say before anything of the file.</summary>
     public static IEnumerable<Notice> Announce(string path, IEnumerable<string> flags, IEnumerable<string> variables)
     {
@@ -26,12 +28,14 @@ internal static class ConfigFile
     {
         if (YamlFile.Read(path, out YamlMap? root) is { } problem)
             return OptionRules.Refusal(problem);
-        if (root is null)
+        // A file that a full disk or an editor has emptied must not found a new cluster in place of the member.
+        if (root is null && !Directory.Exists(DefaultDataDirectory))
         {
-            notices.Add(Notice.Warn(
-                $"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
-            return null;
+            return OptionRules.Refusal(
+                $"{path} has no settings; put them back, or write \"name: default\" into it for a new member in {DefaultDataDirectory}");
         }
+        if (root is null)
+            return null;
         WarnOfRepeated(root, path, notices);
         options.Variables = ServiceVariables.In(root);
         return ConfigEntry.Of(root).Select(entry => Apply(entry, path, options, notices)).FirstOrDefault(static refusal => refusal is not null);
@@ -42,6 +46,8 @@ internal static class ConfigFile
         string where = string.Create(CultureInfo.InvariantCulture, $"{path} line {entry.Value.Line}: {entry.Key}");
         if (entry.Setting is not { } setting)
         {
+            if (Safeguards.MeantByKey(entry.Key) is { } meant)
+                return Refuse(path, entry.Value, $"{entry.Key} is not a setting; write {meant}, or remove the line");
             notices.Add(Notice.Warn($"{where} is not a setting and was ignored{NameSuggestion.For(entry.Key, FlagTable.All.Select(static known => known.Name), "")}"));
             return null;
         }

@@ -14,7 +14,7 @@ public sealed class InitTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("encryption_key: file:/key", "encryption_key is not a setting")]
+    [InlineData("snapshot_count: 100", "snapshot_count is not a setting")]
     [InlineData("archive-retention: 48h", "nothing is archived")]
     [InlineData("auth-token: jwt,sign-method=ES257", "invalid auth options")]
     public async Task MistakeInTheSettings_IsShownByInitAndCheck(string line, string expected)

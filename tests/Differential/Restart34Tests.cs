@@ -1,8 +1,5 @@
-using Etcd.Protocol.Errors;
-using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Google.Protobuf;
 
 namespace Differential;
 
@@ -10,33 +7,41 @@ namespace Differential;
 /// (docs/compat/mixed-clusters.md#restarts-of-34).</summary>
 public sealed class Restart34Tests
 {
+    private static readonly Dictionary<string, Call[]> s_histories = new(StringComparer.Ordinal)
+    {
+        ["lease"] = [Parse("Put", """{"key":"YQ==","lease":7}"""), Parse("LeaseGrant", """{"ID":7,"TTL":900}""")],
+        ["alarm"] =
+        [
+            Parse("Put", """{"key":"Yg=="}"""), Parse("Alarm", """{"action":"ACTIVATE","alarm":"NOSPACE"}"""),
+            Parse("DeleteRange", """{"key":"Yg=="}"""), Parse("Put", """{"key":"YQ=="}"""),
+            Parse("Alarm", """{"action":"DEACTIVATE","alarm":"NOSPACE"}"""), Parse("LeaseGrant", """{"ID":7,"TTL":900}"""),
+        ],
+    };
+
     [Theory]
-    [InlineData(false, "a\n\n")]
-    [InlineData(true, "")]
-    public async Task RejectedPut_IsAppliedByEitherProgram_UnlessDoctorsAdviceWasFollowed(bool followsAdvice, string found)
+    [InlineData("lease", false, "a\n\n")]
+    [InlineData("lease", true, "")]
+    [InlineData("alarm", false, "a\n\n")]
+    [InlineData("alarm", true, "")]
+    public async Task RejectedPut_IsAppliedAtTheNextStart_OnlyByGo(string history, bool isOurs, string found)
     {
         string go = GoProgram.Find("3.4").Path;
-        foreach (string next in (string[])[go, EtcdProgram.Ours])
+        using var folder = new TempDirectory();
+        using var member = EtcdProcess.StartNew(folder, go);
+        using (var client = new RawClient(member.Endpoint, certificate: null))
         {
-            using var folder = new TempDirectory();
-            using var member = EtcdProcess.StartNew(folder, go);
-            using (var client = new RawClient(member.Endpoint, certificate: null))
-            {
-                var put = new PutRequest { Key = ByteString.CopyFromUtf8("a"), Lease = 7 };
-                Assert.True((await client.SendAsync(new Call("", "Put", put))).Is(EtcdError.LeaseNotFound));
-                Assert.True((await client.SendAsync(new Call("", "LeaseGrant", new LeaseGrantRequest { ID = 7, TTL = 900 }))).IsOk);
-            }
-            if (followsAdvice)
-            {
-                string[] doctor = [$"--endpoints={member.Endpoint}", "--command-timeout=1m", "doctor", "--before-move"];
-                Assert.Contains("put any key", RealTool.Run(OurProgram.Native("etcdctl"), doctor).Output, StringComparison.Ordinal);
-                member.Ctl.Run("put", "any", "key");
-            }
-
-            member.Stop();
-            member.Start(next);
-
-            Assert.Equal(found, member.Ctl.Run("get", "a"));
+            foreach (Call call in s_histories[history])
+                await client.SendAsync(call);
         }
+        Assert.Equal("", member.Ctl.Run("get", "a"));
+
+        member.Stop();
+        member.Start(isOurs ? EtcdProgram.Ours : go);
+
+        Assert.Equal(found, member.Ctl.Run("get", "a"));
+        Assert.Contains("0000000000000007", member.Ctl.Run("lease", "list"), StringComparison.Ordinal);
+        Assert.Equal("", member.Ctl.Run("alarm", "list"));
     }
+
+    private static Call Parse(string method, string json) => DisputeTests.Parse(method, json, user: "");
 }

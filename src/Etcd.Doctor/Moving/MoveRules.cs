@@ -95,12 +95,6 @@ internal static class MoveRules
                 "corruption-checks", "a member whose data differs from the others' will not serve",
                 "run etcdctl doctor first, which compares the members");
         }
-        if (member.Release.Minor == 4)
-        {
-            yield return new(
-                "repeated-entries", "after a stop of 3.4, either server applies its last requests again, and a rejected one may succeed",
-                "put any key just before you stop each member, and run etcdctl doctor after its start");
-        }
         yield return new("console", "the client port will serve a page under /console/", member.Set("enable-console", "false"));
         yield return new("go-metrics", "most go_* metrics will be missing", "use the process_* metrics in dashboards and alerts");
     }

@@ -5,6 +5,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Repairing;
 using Etcd.Store;
+using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -68,7 +69,8 @@ internal sealed class StateLoader(
         try
         {
             RestartChecks.CheckLayout(backend);
-            bool mayBeAhead = DatabaseAheadOfLog.IsFromGo(backend, options) && !new DamageMarks(files, options).HasV2Keys;
+            bool isFromGo = DatabaseAheadOfLog.IsFromGo(backend, options);
+            bool mayBeAhead = isFromGo && !new DamageMarks(files, options).HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);
             LoadMembers(rooms, start, snapshot?.Data ?? default);
@@ -86,6 +88,9 @@ internal sealed class StateLoader(
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
+            ulong committed = recovery.HardState.Commit;
+            if (isFromGo)
+                RepeatedEntries.Prepare(rooms, recovery.Entries.TakeWhile(entry => entry.Index <= committed));
             MemoryStorage entries = FillStorage(start, recovery);
             return new BootedMember
             {

@@ -140,6 +140,12 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     private async ValueTask<GrpcStatus> ChangePasswordAsync(ServerCall call)
     {
         AuthUserChangePasswordRequest request = call.Parse(AuthUserChangePasswordRequest.Parser);
+        // Compat: Go's etcd reports a success here and sets no password. Our etcdctl asks to be told.
+        if (call.GetHeader(GrpcHeaders.NeedsPassword) is "true"
+            && member.Auth.Current.Users.GetValueOrDefault(request.Name) is { Options.NoPassword: true })
+        {
+            return EtcdError.PasswordForNoPasswordUser;
+        }
         if (call.Message.Length > UsualChangeBytes && space.CheckMemory() is { } full)
             return full;
         if (request.Password.Length > 0)

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Repairing;
 using Etcd.Store.Membership;
 using Etcd.Wal;
 
@@ -7,13 +8,14 @@ namespace Etcd.Server.Boot;
 
 /// <summary><c>--force-new-cluster</c>: makes one member of a lost cluster the only member of a new one by forging the membership
 /// changes that the lost members cannot vote for (docs/formats/disk.md#restart).</summary>
-internal sealed class ForcedCluster(Logger log)
+internal sealed class ForcedCluster(DamageMarks marks, Logger log)
 {
     /// <summary>Of a member that nobody gave one.</summary>
     public const string DefaultPeerUrl = "http://localhost:2380";
 
     /// <summary>Appends the removal of everybody else, promotes this member if it is a learner, and commits the log.</summary>
     /// <returns>The log as it is now.</returns>
+    /// <exception cref="BootException">The flag is left over from an earlier start, and the cluster has grown since.</exception>
     public WalRecovery Take(WalRecovery recovery, SnapshotMetadata start, ulong consistentIndex)
     {
         // The database may be ahead of the last commit index that was synced.
@@ -28,15 +30,23 @@ internal sealed class ForcedCluster(Logger log)
         ulong last = entries.Count > 0 ? entries[^1].Index : start.Index;
         commit = Math.Max(commit, last);
         bool isLearner = IsLearner(self, start.ConfState, entries);
-        List<Entry> forged = [.. Forge(self, Members(start.ConfState, entries), isLearner, recovery.HardState.Term, last)];
+        SortedSet<ulong> members = Members(start.ConfState, entries);
+        if (marks.WasForced && members.Any(id => id != self))
+        {
+            throw new BootException(
+                "--force-new-cluster is still set from the last start, and would split the cluster that has grown since",
+                $"remove that setting. If the quorum is lost again, keep it and delete {marks.ForcedPath}");
+        }
+        List<Entry> forged = [.. Forge(self, members, isLearner, recovery.HardState.Term, last)];
+        HardState state = recovery.HardState with { Commit = forged.Count > 0 ? forged[^1].Index : commit };
         if (forged.Count > 0)
         {
-            recovery.Log.Save(default, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(forged));
+            // With the commit index, or a start after a crash would find the mark beside the old members.
+            recovery.Log.Save(state, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(forged));
             entries.AddRange(forged);
-            commit = forged[^1].Index;
         }
+        marks.WasForced = true;
         log.Warn("forcing a new cluster: every other member is removed", LogField.Hex("local-member-id", self), ("removed", forged.Count));
-        HardState state = recovery.HardState with { Commit = commit };
         return recovery with { Contents = recovery.Contents with { HardState = state, Entries = entries } };
     }
 

@@ -70,7 +70,8 @@ internal sealed class StateLoader(
         {
             RestartChecks.CheckLayout(backend);
             bool isFromGo = DatabaseAheadOfLog.IsFromGo(backend, options);
-            bool mayBeAhead = isFromGo && !new DamageMarks(files, options).HasV2Keys;
+            var marks = new DamageMarks(files, options);
+            bool mayBeAhead = isFromGo && !marks.HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);
             LoadMembers(rooms, start, snapshot?.Data ?? default);
@@ -86,7 +87,9 @@ internal sealed class StateLoader(
             RestartChecks.CheckNotBehind(recovery.Contents, start, backend.ConsistentIndex, options);
             recovery = AdoptTermOfLastEntry(recovery);
             if (options.ForceNewCluster)
-                recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
+                recovery = new ForcedCluster(marks, log).Take(recovery, start, backend.ConsistentIndex);
+            else
+                marks.WasForced = false;
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             ulong committed = recovery.HardState.Commit;
             if (isFromGo)

@@ -21,6 +21,11 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The .snap files may hold keys or accounts of the v2 API, of which the database has no copy.</summary>
     public bool HasV2Keys { get => files.FileExists(V2KeysPath); set => Set(V2KeysPath, value); }
 
+    /// <summary>The last start had <c>--force-new-cluster</c>.</summary>
+    public bool WasForced { get => files.FileExists(ForcedPath); set => Set(ForcedPath, value); }
+
+    public string ForcedPath => PathOf(MemberLayout.Forced);
+
     public string V2KeysPath => PathOf(MemberLayout.HasV2Keys);
 
     public string LostEntriesPath => PathOf(MemberLayout.LostEntries);

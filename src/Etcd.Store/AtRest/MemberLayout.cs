@@ -11,7 +11,9 @@ public static class MemberLayout
 
     public const string Checksums = "checksums", NeedsRepair = "needs-repair", LostEntries = "lost-entries", HasV2Keys = "has-v2-keys";
 
-    public const string RunsElsewhere = "runs-elsewhere", Removed = "removed", FencePrefix = "fenced-", CameFromGo = "came-from-go";
+    public const string RunsElsewhere = "runs-elsewhere", Removed = "removed", FencePrefix = "fenced-";
+
+    public const string CameFromGo = "came-from-go", Forced = "forced";
 
     public const string DamagedDatabase = "damaged.db", DamagedDatabaseIsEncrypted = DamagedDatabase + ".encrypted";
 
@@ -63,6 +65,7 @@ public static class MemberLayout
         new(Place.Member, HashDiffers, Content.None, Deleter.Member),
         new(Place.Member, LostEntries, Content.None, Deleter.Operator),
         new(Place.Member, HasV2Keys, Content.None, Deleter.Operator),
+        new(Place.Member, Forced, Content.None, Deleter.Member),
         new(Place.Member, CameFromGo, Content.None, Deleter.Nobody),
         new(Place.Member, DamagedDatabase, Content.Database, Deleter.Operator),
         new(Place.Member, DamagedDatabaseIsEncrypted, Content.None, Deleter.Member),

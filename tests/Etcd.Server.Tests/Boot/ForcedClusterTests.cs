@@ -1,5 +1,6 @@
 using Etcd.Server.Tests.Clusters;
 using Etcd.Server.Tests.Crashes;
+using Etcd.Server.Boot;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 
@@ -24,6 +25,32 @@ public sealed class ForcedClusterTests
     }
 
     /// <param name="snapshotCount">With a small one, the snapshot says that it is a learner; otherwise an entry does.</param>
+    [Fact]
+    public async Task ForceNewCluster_LeftOnAfterAnotherMemberWasAdded_DoesNotSplitTheCluster()
+    {
+        static MemberOptions Forced(MemberOptions options) => options with { ForceNewCluster = true };
+
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b");
+        await cluster.StopAsync("b");
+        for (int start = 0; start < 2; start++)
+        {
+            await cluster.StopAsync("a");
+            await (await cluster.StartOneAsync("a", "", settings: Forced)).Ready;
+        }
+        await cluster["a"].ChangeMembershipAsync(new(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("c")]), CancellationToken.None);
+        await cluster.StopAsync("a");
+
+        BootException rejection = await Assert.ThrowsAsync<BootException>(() => cluster.StartOneAsync("a", "", settings: Forced));
+
+        Assert.Contains("still set from the last start", rejection.Message, StringComparison.Ordinal);
+        await (await cluster.StartOneAsync("a", "")).Ready;
+        Assert.Equal(2, cluster["a"].Cluster.Current.Members.Count);
+        await cluster.StopAsync("a");
+        await (await cluster.StartOneAsync("a", "", settings: Forced)).Ready;
+        Assert.Single(cluster["a"].Cluster.Current.Members);
+    }
+
     [Theory]
     [InlineData(2ul)]
     [InlineData(10_000ul)]

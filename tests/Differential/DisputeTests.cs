@@ -132,6 +132,20 @@ public sealed class DisputeTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Programs))]
+    public async Task KeyThatIsDeletedAndPutAgain_ThroughOurMember_CannotBeLostAtACompaction(string program)
+    {
+        using var cluster = new MixedCluster(GoProgram.Find(program), usesCertificates: false);
+        await cluster.StartAsync();
+        await cluster.SendAsync(Side.Ours, Parse("Put", """{"key":"Yg=="}"""));
+
+        Response replaced = await cluster.SendAsync(Side.Ours, Parse(
+            "Txn", """{"success":[{"request_delete_range":{"key":"YQ==","range_end":"AA=="}},{"request_put":{"key":"Yg=="}}]}"""));
+
+        Assert.True(replaced.Is(Etcd.Protocol.Errors.EtcdError.DuplicateKey), replaced.Error);
+    }
+
     /// <summary>A JSON web token keeps the auth revision of its login.</summary>
     [Theory]
     [MemberData(nameof(Programs))]

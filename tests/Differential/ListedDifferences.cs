@@ -38,6 +38,8 @@ internal static class ListedDifferences
             e.Request is AlarmRequest { Alarm: AlarmType.None, Action: not AlarmRequest.Types.AlarmAction.Get }),
         ("a put with `ignore_value` or `ignore_lease` after", static e => e.Ours.Is(EtcdError.DuplicateKey)
             && e.Has<DeleteRangeRequest>(d => d.RangeEnd.Span is [0]) && e.Has<PutRequest>(p => p.IgnoreValue || p.IgnoreLease)),
+        ("it rejects that transaction as a duplicate key", static e => e.Ours.Is(EtcdError.DuplicateKey)
+            && e.Has<DeleteRangeRequest>(d => d.RangeEnd.Span is [0] && e.Has<PutRequest>(p => p.Key.Span.SequenceCompareTo(d.Key.Span) >= 0))),
         ("the other lease calls", static e => e.IsDenied && Dispute.NestedRights.Concerns(e.Release)
             && (e.Call.Method is "Compact" or "Alarm" or "MemberList" || e.Call.Descriptor.Service.Name == "Lease")
             && (e.Call.Method != "LeaseRevoke" || e.Ours.Is(EtcdError.UserEmpty))),

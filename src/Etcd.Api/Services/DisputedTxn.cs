@@ -16,7 +16,10 @@ internal sealed class DisputedTxn
 
     /// <summary>Whether a put keeps the value or the lease of a key that an earlier delete without an end has removed. Go's etcd overlooks
     /// that in its check for duplicate keys, and crashes when it applies the entry.</summary>
-    public bool KeepsDeletedKey => KeepsKeyFrom(_txn, deletedFrom: null, out _);
+    public bool KeepsDeletedKey => PutsKeyFrom(_txn, static put => put.IgnoreValue || put.IgnoreLease, deletedFrom: null, out _);
+
+    /// <summary>Whether any put follows such a delete. Go's etcd loses that key at a compaction of this very revision.</summary>
+    public bool PutsDeletedKey => PutsKeyFrom(_txn, static _ => true, deletedFrom: null, out _);
 
     /// <param name="request">A valid TxnRequest.</param>
     /// <returns>Null if all releases agree about it.</returns>
@@ -97,7 +100,7 @@ internal sealed class DisputedTxn
 
     /// <param name="deletedFrom">The key from which on all may be deleted before this transaction; null for none.</param>
     /// <param name="afterwards">The same after it.</param>
-    private static bool KeepsKeyFrom(TxnRequest txn, ByteString? deletedFrom, out ByteString? afterwards)
+    private static bool PutsKeyFrom(TxnRequest txn, Func<PutRequest, bool> counts, ByteString? deletedFrom, out ByteString? afterwards)
     {
         afterwards = deletedFrom;
         foreach (IEnumerable<RequestOp> branch in (IEnumerable<RequestOp>[])[txn.Success, txn.Failure])
@@ -107,9 +110,9 @@ internal sealed class DisputedTxn
             {
                 if (operation.RequestDeleteRange is { RangeEnd.Span: [0] } delete)
                     from = Lower(from, delete.Key);
-                if (operation.RequestPut is { } put && (put.IgnoreValue || put.IgnoreLease) && Lower(from, put.Key) == from)
+                if (operation.RequestPut is { } put && counts(put) && Lower(from, put.Key) == from)
                     return true;
-                if (operation.RequestTxn is { } nested && KeepsKeyFrom(nested, from, out from))
+                if (operation.RequestTxn is { } nested && PutsKeyFrom(nested, counts, from, out from))
                     return true;
             }
             afterwards = Lower(afterwards, from);

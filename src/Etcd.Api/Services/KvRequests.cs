@@ -62,7 +62,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             return Rejected(rejection);
         return isReadOnly ? ReadOnlyTxnAsync(call, request, isLong)
             : DisputedTxn.Find(request.Span) is not { } disputed ? callers.ProposeAsync(call, RequestKind.Txn, request)
-            : disputed.KeepsDeletedKey ? Rejected(EtcdError.DuplicateKey)
+            : disputed.KeepsDeletedKey || (member.HasGoMember && disputed.PutsDeletedKey) ? Rejected(EtcdError.DuplicateKey)
             : callers.ProposeAsync(call, RequestKind.Txn, disputed.EncodeForLog());
     }
 

@@ -110,7 +110,8 @@ public sealed record MemberOptions
     /// <summary>Keep the cluster version that an older etcd recorded instead of raising it to ours.</summary>
     public bool HoldClusterVersion { get; set; } = true;
 
-    /// <summary>The operator has given <c>--enable-v2</c>, and so accepts that a v2 write closes the way back to Go's etcd 3.6 and later.</summary>
+    /// <summary>The operator has given <c>--enable-v2</c>, and so accepts that a v2 write closes the way back to Go's etcd 3.6
+    /// and later.</summary>
     public bool IsV2Explicit { get; set; }
 
     /// <summary>The highest cluster version that this member sets while it leads.</summary>

@@ -109,7 +109,8 @@ public sealed class Callers(IMember member)
 
     /// <summary>Judges the caller's rights in the cluster's present state, and proposes an entry that no member judges again.</summary>
     /// <param name="outlastsUsers">False if every member rejects the entry after a change of users. It is judged again then.</param>
-    private async ValueTask<ApplyResult> JudgeAndProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, bool outlastsUsers)
+    private async ValueTask<ApplyResult> JudgeAndProposeAsync(
+        ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, bool outlastsUsers)
     {
         for (int attempt = 1; ; attempt++)
         {

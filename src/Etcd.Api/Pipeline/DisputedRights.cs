@@ -18,7 +18,8 @@ internal sealed class DisputedRights(IMember member)
     public bool ConcernCaller(AuthView view, RequestKind kind, ReadOnlySpan<byte> request)
     {
         bool hasAlarm = member.Alarms.HasNoSpace || member.Alarms.HasCorrupt;
-        return (view.Enabled || hasAlarm) && (kind is RequestKind.DeleteRange or RequestKind.Txn or RequestKind.LeaseRevoke || IsOfUsers(kind))
+        return (view.Enabled || hasAlarm)
+            && (kind is RequestKind.DeleteRange or RequestKind.Txn or RequestKind.LeaseRevoke || IsOfUsers(kind))
             && member.DissentOn(Dispute.RightsUnderAlarm) >= (hasAlarm ? Dissent.Unknown : Dissent.Known)
             && (kind != RequestKind.Txn || RequestCost.Txn(request) == 0);
     }
@@ -34,11 +35,13 @@ internal sealed class DisputedRights(IMember member)
         _ when !view.Enabled => null,
         RequestKind.DeleteRange => KeyPermissions.CheckDeleteRange(view, identity, request),
         RequestKind.Txn => KeyPermissions.CheckTxn(view, identity, request, member.Leases),
-        RequestKind.LeaseRevoke => KeyPermissions.CheckLease(view, identity, LeaseRevokeRequest.Parser.ParseFrom(request).ID, member.Leases),
+        RequestKind.LeaseRevoke =>
+            KeyPermissions.CheckLease(view, identity, LeaseRevokeRequest.Parser.ParseFrom(request).ID, member.Leases),
         _ => view.CheckAdmin(identity),
     };
 
-    private static bool IsOfUsers(RequestKind kind) => kind is RequestKind.AuthEnable or RequestKind.AuthDisable or RequestKind.AuthUserAdd
-        or RequestKind.AuthUserDelete or RequestKind.AuthUserChangePassword or RequestKind.AuthUserGrantRole or RequestKind.AuthUserRevokeRole
-        or RequestKind.AuthRoleAdd or RequestKind.AuthRoleDelete or RequestKind.AuthRoleGrantPermission or RequestKind.AuthRoleRevokePermission;
+    private static bool IsOfUsers(RequestKind kind) => kind is RequestKind.AuthEnable or RequestKind.AuthDisable
+        or RequestKind.AuthUserAdd or RequestKind.AuthUserDelete or RequestKind.AuthUserChangePassword
+        or RequestKind.AuthUserGrantRole or RequestKind.AuthUserRevokeRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleDelete
+        or RequestKind.AuthRoleGrantPermission or RequestKind.AuthRoleRevokePermission;
 }

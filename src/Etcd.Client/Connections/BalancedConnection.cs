@@ -196,7 +196,8 @@ internal sealed class BalancedConnection : IConnection
     }
 
     private static UnaryCall<TResponse> Begin<TRequest, TResponse>(
-        Endpoint endpoint, GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)
+        Endpoint endpoint, GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options,
+        CancellationToken cancellationToken)
         where TRequest : IMessage
         where TResponse : class, IMessage<TResponse>
     {
@@ -220,7 +221,7 @@ internal sealed class BalancedConnection : IConnection
     /// <exception cref="RpcException">It is another cluster's, or the member does not serve.</exception>
     private async Task IdentifyAsync(Endpoint endpoint, CallOptions options, CancellationToken cancellationToken)
     {
-        UnaryCall<MemberListResponse> call = Begin(endpoint, ClusterMethods.MemberList, new MemberListRequest(), options, cancellationToken);
+        UnaryCall<MemberListResponse> call = Begin(endpoint, ClusterMethods.MemberList, new(), options, cancellationToken);
         await call.Ended;
         try
         {

@@ -11,8 +11,8 @@ internal static class Safeguards
     [
         .. ((string[])
         [
-            "encryption-key", "encryption-recovery-key", "seal-keys", "archive-url", "archive-retention", "audit-log-path", "audit-log-mode",
-            "audit-policy-file", "client-cert-allowed-cn", "limits-file", "max-cluster-version",
+            "encryption-key", "encryption-recovery-key", "seal-keys", "archive-url", "archive-retention", "audit-log-path",
+            "audit-log-mode", "audit-policy-file", "client-cert-allowed-cn", "limits-file", "max-cluster-version",
         ]).Select(static name => FlagTable.Find(name)!),
     ];
 
@@ -43,5 +43,6 @@ internal static class Safeguards
     private static bool IsUsed(Setting setting, string? value) => value is { Length: > 0 } && value != setting.Default;
 
     /// <summary>Hyphens and underscores count as the same letter.</summary>
-    private static bool IsNear(string typed, string name) => NameSuggestion.For(typed.Replace('_', '-'), [name.Replace('_', '-')], "").Length > 0;
+    private static bool IsNear(string typed, string name) =>
+        NameSuggestion.For(typed.Replace('_', '-'), [name.Replace('_', '-')], "").Length > 0;
 }

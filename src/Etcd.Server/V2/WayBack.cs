@@ -16,7 +16,8 @@ internal sealed class WayBack
 {
     private static readonly EtcdError s_wouldClose = new(
         StatusCode.FailedPrecondition,
-        "etcdserver: after a v2 write, Go's etcd 3.6 and later never start on this data again; to allow that, start this member with --enable-v2");
+        "etcdserver: after a v2 write, Go's etcd 3.6 and later never start on this data again; "
+        + "to allow that, start this member with --enable-v2");
 
     private readonly IFileSystem _files;
     private readonly MemberOptions _options;
@@ -39,7 +40,8 @@ internal sealed class WayBack
     /// <summary>Whether a member of this cluster has run Go's etcd 3.6 or later.</summary>
     public bool CameFromGo => _cameFromGo;
 
-    /// <summary>Why a store without v2 data must not get any; null if it may. Only Go's etcd or a cap keeps a cluster at version 3.6.</summary>
+    /// <summary>Why a store without v2 data must not get any; null if it may. Only Go's etcd or a cap keeps a cluster at
+    /// version 3.6.</summary>
     public EtcdError? Rejection =>
         !_options.IsV2Explicit && (_cluster.Current.Version == ClusterVersion.V36 || _cameFromGo || IsKnownToOthers) ? s_wouldClose : null;
 

@@ -35,7 +35,8 @@ public static class ClearPasswords
     private static InternalRaftRequest? Read(in Entry entry)
     {
         if (entry.Type != EntryType.Normal || entry.Data.IsEmpty
-            || (RequestKind)RaftRequestFields.Parse(entry.Data.Span).Variant is not (RequestKind.AuthUserAdd or RequestKind.AuthUserChangePassword))
+            || (RequestKind)RaftRequestFields.Parse(entry.Data.Span).Variant
+                is not (RequestKind.AuthUserAdd or RequestKind.AuthUserChangePassword))
         {
             return null;
         }

@@ -47,7 +47,8 @@ public static class RepeatedEntries
 
     /// <returns>Null unless it is about a lease or an alarm.</returns>
     private static InternalRaftRequest? Read(in Entry entry) =>
-        (RequestKind)RaftRequestFields.Parse(entry.Data.Span).Variant is RequestKind.LeaseGrant or RequestKind.LeaseRevoke or RequestKind.Alarm
+        (RequestKind)RaftRequestFields.Parse(entry.Data.Span).Variant
+            is RequestKind.LeaseGrant or RequestKind.LeaseRevoke or RequestKind.Alarm
             ? InternalRaftRequest.Parser.ParseFrom(UnknownFields.Remove(entry.Data, InternalRaftRequest.Descriptor).Span)
             : null;
 }

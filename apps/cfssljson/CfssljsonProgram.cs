@@ -19,6 +19,7 @@ internal static class CfssljsonProgram
         flags.Add(
             Flag.Bool("bare", false, "the input is cfssl's output and not an answer of its API"),
             Flag.Text("f", "-", "JSON input, - for standard input"),
+            Flag.Bool(KeyInPlace.Flag, false, "also replace the key of a CA, or of a certificate that stays"),
             Flag.Bool("stdout", false, "print the contents instead of writing files"),
             Flag.Bool("version", false, "print the version"));
         try
@@ -34,7 +35,8 @@ internal static class CfssljsonProgram
         {
             if (wrong is UsageException)
                 console.Error.Write(wrong.Message + "\n");
-            console.Error.Write("Usage of cfssljson: cfssljson [-bare] [-stdout] [-f FILE] [BASENAME]\n" + FlagLines.Describe(flags, ["bare", "f", "stdout", "version"]));
+            console.Error.Write("Usage of cfssljson: cfssljson [-bare] [-stdout] [-f FILE] [BASENAME]\n"
+                + FlagLines.Describe(flags, ["bare", "f", KeyInPlace.Flag, "stdout", "version"]));
             return wrong is UsageException ? 2 : 0;
         }
         catch (PkiException error)
@@ -49,6 +51,8 @@ internal static class CfssljsonProgram
         byte[] json = Read(flags.Text("f"), console);
         // All files are known before the first is written: a broken input leaves nothing behind.
         IReadOnlyList<OutputFile> files = OutputFiles.In(flags.IsOn("bare") ? ParseBare(json) : ParseAnswer(json));
+        if (!flags.IsOn("stdout") && !flags.IsOn(KeyInPlace.Flag))
+            KeyInPlace.Check(files, baseName);
         foreach (OutputFile file in files)
         {
             if (flags.IsOn("stdout"))
@@ -58,7 +62,7 @@ internal static class CfssljsonProgram
         }
     }
 
-    // Compat: the original replaces files without a word, and so do scripts expect. For a lost key there should be one.
+    // Compat: scripts renew a pair by writing a new one over it. The original does not mention the old key.
     private static void Write(OutputFile file, string baseName, ToolConsole console)
     {
         bool isKeyLost = file.ReplacesOther(baseName);

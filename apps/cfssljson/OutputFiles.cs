@@ -8,6 +8,8 @@ namespace Cfssljson;
 /// <summary>Finds the files in cfssl's JSON.</summary>
 internal static class OutputFiles
 {
+    public const string CertificateSuffix = ".pem";
+
     private const string MapType = "map[string]interface {}";
 
     /// <summary>Every file that the object asks for, in cfssljson's order.</summary>
@@ -16,7 +18,7 @@ internal static class OutputFiles
     {
         var members = new Dictionary<string, GoJsonValue>(input.Members(MapType), StringComparer.Ordinal);
         var files = new List<OutputFile>();
-        Add(files, ".pem", Text(members, "cert", "certificate"), AtomicFile.CertificateMode);
+        Add(files, CertificateSuffix, Text(members, "cert", "certificate"), AtomicFile.CertificateMode);
         Add(files, "-key.pem", Text(members, "key", "private_key"), AtomicFile.KeyMode);
         Add(files, "-key.enc", Text(members, "encrypted_key"), AtomicFile.KeyMode, isBinary: true);
         Add(files, ".csr", Text(members, "csr", "certificate_request"), AtomicFile.PublicMode);

@@ -83,6 +83,25 @@ public sealed class CfssljsonTests : IDisposable
         Assert.Equal("second", File.ReadAllText(_ours.Combine("x-key.pem")));
     }
 
+    [Theory]
+    [InlineData(true, """{"cert":"c","key":"new"}""")]
+    [InlineData(false, """{"csr":"r","key":"new"}""")]
+    public void Run_KeyThatWouldBeLost_IsReplacedOnlyWhenAsked(bool isCa, string input)
+    {
+        ToolResult Run(string json, params string[] flags) =>
+            RealTool.Run(OurTool.PathOf("cfssljson"), [.. flags, "-bare", "x"], json, _ours.Path);
+        Run(isCa ? OurTool.CfsslWithInput("""{"CN":"ca"}""", "gencert", "-initca", "-").Output : """{"cert":"c","key":"old"}""").Succeeded();
+        string[] before = [.. Directory.GetFiles(_ours.Path).Select(File.ReadAllText)];
+
+        ToolResult refused = Run(input);
+
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("-replace-key", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(before, Directory.GetFiles(_ours.Path).Select(File.ReadAllText));
+        Run(input, "-replace-key").Succeeded();
+        Assert.Equal("new", File.ReadAllText(_ours.Combine("x-key.pem")));
+    }
+
     [Fact]
     public void Run_DeviceAsTarget_IsWrittenAndStays()
     {

@@ -46,6 +46,8 @@ internal sealed class CfsslOptions
 
     public string Hosts => _flags.Text("hostname");
 
+    public bool AllowsExpiredCa => _flags.IsOn("allow-expired-ca");
+
     public bool IsCa => _flags.IsOn("initca");
 
     public string IntermediateBundle => _flags.Text("int-bundle");
@@ -152,6 +154,7 @@ internal sealed class CfsslOptions
         flags.Add(
             Flag.Text("address", "127.0.0.1", "address to listen on"),
             Flag.Text("aki", "", "authority key identifier of a stored certificate, hex digits"),
+            Flag.Bool("allow-expired-ca", false, "sign although the CA has expired"),
             Flag.Text("authkey", "", "key of authenticated requests to the remote server"),
             Flag.Text("ca", "", "CA certificate: a file, file:PATH or env:NAME"),
             Flag.Text("ca-bundle", "", "file of root certificates"),

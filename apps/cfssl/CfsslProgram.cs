@@ -110,9 +110,9 @@ internal static class CfsslProgram
         try
         {
             policy = SigningPolicyReader.ReadFile(options.Config, log);
-            // Compat: the original ignores usages that it does not know, as long as it knows one.
+            // A misspelt usage stops only a command that signs with its profile.
             foreach ((string profile, string usage) in policy.UnknownUsages())
-                console.Error.Write($"hint: the profile \"{profile}\" has the unknown usage \"{usage}\", which is ignored; known are: {string.Join(", ", UsageNames.All)}\n");
+                console.Error.Write($"hint: the profile \"{profile}\" has the unknown usage \"{usage}\"; known are: {string.Join(", ", UsageNames.All)}\n");
             return true;
         }
         catch (PkiException error)

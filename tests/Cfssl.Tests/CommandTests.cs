@@ -135,10 +135,20 @@ public sealed class CommandTests : IDisposable
         }
     }
 
+    [Fact]
+    public void GenCert_ExpiredCa_SignsOnlyWhenAllowed()
+    {
+        Save("odd", """{"CN":"odd","ca":{"expiry":"1h","backdate":"10h"}}""", "gencert", "-initca", "-");
+        string[] arguments = ["gencert", "-ca", P("odd.pem"), "-ca-key", P("odd-key.pem")];
+        ToolResult refused = OurTool.Cfssl([.. arguments, P("leaf.json")]);
+        Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
+        Assert.Contains("-allow-expired-ca", refused.Error, StringComparison.Ordinal);
+        Assert.Contains("cert", Members(OurTool.Cfssl([.. arguments, "-allow-expired-ca", P("leaf.json")]).Succeeded()));
+    }
+
     [Theory, SystemTest]
-    [InlineData("""{"expiry":"1h","backdate":"10h"}""", "hint: the CA expired on ")]
     [InlineData("""{"expiry":"50h","backdate":"-10h"}""", "hint: the CA is not valid before ")]
-    public void GenCert_CaOutsideItsLife_SignsAsTheOriginalDoesAndSaysSo(string life, string hint)
+    public void GenCert_CaBeforeItsLife_SignsAsTheOriginalDoesAndSaysSo(string life, string hint)
     {
         Save("odd", """{"CN":"odd","ca":LIFE}""".Replace("LIFE", life, StringComparison.Ordinal), "gencert", "-initca", "-");
         string[] arguments = ["gencert", "-ca", P("odd.pem"), "-ca-key", P("odd-key.pem"), P("leaf.json")];
@@ -160,16 +170,14 @@ public sealed class CommandTests : IDisposable
         Assert.Empty(ours.Output);
     }
 
-    [Theory, SystemTest]
-    [InlineData("odd", "hint: the profile \"odd\" has the unknown usage \"servr auth\", which is ignored")]
-    [InlineData("servr", "hint: the profile \"servr\" does not exist and the default profile was used; the configuration has: odd")]
-    public void GenCert_WhatTheOriginalIgnoresSilently_HasAHint(string profile, string hint)
+    [Theory]
+    [InlineData("odd", "the certificate would lack the unknown usage \"servr auth\"")]
+    [InlineData("servr", "the profile \"servr\" does not exist\nhint: the configuration has: odd;")]
+    public void GenCert_MisspeltProfileOrUsage_IssuesNothing(string profile, string error)
     {
-        string[] arguments = [.. Ca("gencert"), "-config", P("config.json"), "-profile", profile, P("leaf.json")];
-        ToolResult theirs = DebianCfssl.Run(arguments).Succeeded();
-        ToolResult ours = OurTool.Cfssl(arguments).Succeeded();
-        Assert.Contains(hint, ours.Error, StringComparison.Ordinal);
-        Assert.Equal(StderrLines.Of(theirs.Error), StderrLines.Of(ours.Error));
+        ToolResult ours = OurTool.Cfssl([.. Ca("gencert"), "-config", P("config.json"), "-profile", profile, P("leaf.json")]);
+        Assert.Equal((1, ""), (ours.ExitCode, ours.Output));
+        Assert.Contains(error, ours.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -62,6 +62,16 @@ public sealed class ScanTests : IDisposable
         Assert.DoesNotContain("127.0.0.1:3", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Scan_OutOfTime_Fails()
+    {
+        using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
+        silent.Start();
+        ToolResult ours = OurTool.Cfssl("scan", "-timeout", "100ms", silent.LocalEndpoint.ToString()!);
+        Assert.Equal(1, ours.ExitCode);
+        Assert.Contains("Scan timed out", ours.Error, StringComparison.Ordinal);
+    }
+
     [Fact, SystemTest]
     public void Scan_List_DescribesEveryScannerInTheOriginalsWords()
     {

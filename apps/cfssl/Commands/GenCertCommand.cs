@@ -25,7 +25,7 @@ internal sealed class GenCertCommand : ICfsslCommand
 
     public IReadOnlyList<string> Flags =>
     [
-        "initca", "renewca", "remote", "ca", "ca-key", "config", "cn", "hostname", "profile", "label", "crl",
+        "initca", "renewca", "remote", "ca", "ca-key", "config", "cn", "hostname", "profile", "label", "crl", "allow-expired-ca",
         "tls-remote-ca", "mutual-tls-client-cert", "mutual-tls-client-key", "pkcs11-module", "pkcs11-token", "pkcs11-pin", "pkcs11-label",
     ];
 

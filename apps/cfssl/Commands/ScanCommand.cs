@@ -38,10 +38,13 @@ internal sealed class ScanCommand : ICfsslCommand
         Scanner[] scanners = [.. Choose(options)];
         using var output = new SemaphoreSlim(1);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Math.Max(options.Workers, 1), CancellationToken = context.Cancellation };
+        int unfinished = 0;
         await Parallel.ForEachAsync(hosts, parallel, async (host, cancellation) =>
         {
             await WriteAsync($"Scanning {host}...\n");
-            string results = await ScanAsync(context, host, roots, scanners, cancellation);
+            (string results, bool isWhole) = await ScanAsync(context, host, roots, scanners, cancellation);
+            if (!isWhole)
+                Interlocked.Increment(ref unfinished);
             await WriteAsync($"=== {host} ===\n{results}\n\n");
 
             async Task WriteAsync(string text)
@@ -51,15 +54,18 @@ internal sealed class ScanCommand : ICfsslCommand
                 output.Release();
             }
         });
+        if (unfinished > 0)
+            throw new QuietFailure();
     }
 
-    private static async Task<string> ScanAsync(
+    private static async Task<(string Results, bool IsWhole)> ScanAsync(
         CommandContext context, string host, X509Certificate2Collection? roots, Scanner[] scanners, CancellationToken cancellation)
     {
         CfsslOptions options = context.Options;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(options.ScanTimeout.ToTimeSpan());
         var json = new GoJsonWriter(isIndented: true);
+        bool isWhole = false;
         json.BeginObject();
         string family = "";
         try
@@ -77,6 +83,7 @@ internal sealed class ScanCommand : ICfsslCommand
                 }
                 result.WriteJson(json.Name(scanner.Name));
             }
+            isWhole = true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -88,7 +95,7 @@ internal sealed class ScanCommand : ICfsslCommand
         }
         if (family.Length > 0)
             json.EndObject();
-        return json.EndObject().ToString();
+        return (json.EndObject().ToString(), isWhole);
     }
 
     private static IEnumerable<Scanner> Choose(CfsslOptions options)

@@ -35,6 +35,7 @@ internal sealed class ServeCommand : ICfsslCommand
     public IReadOnlyList<string> Flags =>
     [
         "address", "port", "min-tls-version", "ca", "ca-key", "ca-bundle", "int-bundle", "int-dir", "metadata", "remote", "config", "responder",
+        "allow-expired-ca",
         "responder-key", "tls-key", "tls-cert", "mutual-tls-ca", "mutual-tls-cn", "tls-remote-ca", "mutual-tls-client-cert",
         "mutual-tls-client-key", "db-config", "disable", "pkcs11-module", "pkcs11-token", "pkcs11-pin", "pkcs11-label",
     ];
@@ -48,7 +49,8 @@ internal sealed class ServeCommand : ICfsslCommand
         context.Log.Info("Initializing signer");
         var services = new ApiServices(
             options,
-            Try<ISigner>(context, "couldn't initialize signer", () => SignerFactory.Create(context, IssueRecorder.For(database))),
+            Try<ISigner>(
+                context, "couldn't initialize signer", () => SignerFactory.Create(context, IssueRecorder.For(database), isServer: true)),
             options.Responder.Length == 0 ? null : Try<OcspSigner>(context, "couldn't initialize ocsp signer", () => OcspSignerFactory.Create(context)),
             CreateBundler(context),
             database,

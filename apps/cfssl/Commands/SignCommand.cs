@@ -21,7 +21,7 @@ internal sealed class SignCommand : ICfsslCommand
 
     public IReadOnlyList<string> Flags =>
     [
-        "hostname", "csr", "ca", "ca-key", "config", "profile", "label", "remote", "db-config",
+        "hostname", "csr", "ca", "ca-key", "config", "profile", "label", "remote", "db-config", "allow-expired-ca",
         "tls-remote-ca", "mutual-tls-client-cert", "mutual-tls-client-key", "pkcs11-module", "pkcs11-token", "pkcs11-pin", "pkcs11-label",
     ];
 

@@ -32,14 +32,15 @@ internal static class SignerFactory
     }
 
     /// <exception cref="PkiException">A file is missing or wrong, or the remote address is malformed.</exception>
-    public static ISigner Create(CommandContext context, Action<X509Certificate2, SignRequest>? onIssued = null)
+    /// <param name="isServer">Each request names its own profile.</param>
+    public static ISigner Create(CommandContext context, Action<X509Certificate2, SignRequest>? onIssued = null, bool isServer = false)
     {
         CfsslOptions options = context.Options;
         SigningPolicy policy = context.Policy ?? SigningPolicy.BuiltIn;
         if (options.Remote.Length > 0)
             policy = policy.WithRemote(options.Remote, ReadAuthKey(options.AuthKey));
-        else
-            HintAtProfile(context, policy);
+        else if (!isServer)
+            CheckProfile(context, policy);
         LocalSigner? local = policy.NeedsLocalSigner ? CreateLocal(context, policy, onIssued) : null;
         return policy.NeedsRemoteSigner ? new RemoteSigner(policy, local, ReadTls(options), context.Log) : local!;
     }
@@ -74,22 +75,44 @@ internal static class SignerFactory
         }
     }
 
-    // Compat: the original signs with an expired CA without a word, and so do we, with one.
-    private static void WarnOfDates(CommandContext context, X509Certificate2 ca)
+    /// <exception cref="PkiException">The CA has expired.</exception>
+    private static void CheckDates(CommandContext context, X509Certificate2 ca)
     {
         DateTime now = context.Console.Clock.GetUtcNow().UtcDateTime;
-        if (now > ca.NotAfter.ToUniversalTime())
-            context.Console.Error.Write($"hint: the CA expired on {ca.NotAfter.ToUniversalTime():yyyy-MM-dd}; everybody will refuse what it signs: cfssl gencert -renewca -ca … -ca-key …\n");
-        else if (now < ca.NotBefore.ToUniversalTime())
+        if (now > ca.NotAfter.ToUniversalTime() && !context.Options.AllowsExpiredCa)
+        {
+            throw new PkiException(
+                $"the CA expired on {ca.NotAfter.ToUniversalTime():yyyy-MM-dd}, so everybody would reject what it signs",
+                "renew it with cfssl gencert -renewca -ca … -ca-key …, or add -allow-expired-ca to sign anyway");
+        }
+        if (now < ca.NotBefore.ToUniversalTime())
             context.Console.Error.Write($"hint: the CA is not valid before {ca.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm:ss} UTC; is this machine's clock right?\n");
     }
 
-    // Compat: a misspelt profile silently means the default one. Where that one has no usages, signing fails and says all of this.
-    private static void HintAtProfile(CommandContext context, SigningPolicy policy)
+    /// <exception cref="PkiException">The profile or one of its usages is misspelt, so the certificate would not be the one that was
+    /// meant.</exception>
+    private static void CheckProfile(CommandContext context, SigningPolicy policy)
     {
         string profile = context.Options.Profile;
-        if (profile.Length > 0 && policy.Default.Usages is { Count: > 0 } && policy.ExplainSelection(profile) is { } explanation)
+        // Where the default profile has no usages, signing fails by itself and names the profiles.
+        if (profile is not ("" or "default") && policy.Default.Usages is { Count: > 0 }
+            && policy.ExplainSelection(profile) is { } explanation)
+        {
+            if (policy.Profiles.Count > 0)
+            {
+                throw new PkiException(
+                    $"the profile \"{profile}\" does not exist",
+                    $"the configuration has: {string.Join(", ", policy.Profiles.Keys.Order(StringComparer.Ordinal))}; "
+                    + "leave out -profile to use the default one");
+            }
+            // Compat: many guides name a profile without a configuration.
             context.Console.Error.Write($"hint: {explanation}\n");
+        }
+        // Where no usage is known, signing fails by itself too.
+        IReadOnlyList<string> usages = policy.Select(profile).Usages ?? [];
+        string[] unknown = [.. UsageNames.Translate(usages).Unknown];
+        if (unknown is [var usage, ..] && unknown.Length < usages.Count)
+            throw new PkiException($"the certificate would lack the unknown usage \"{usage}\"", "correct it in the profile, or remove it");
     }
 
     private static AuthKey? ReadAuthKey(string text)
@@ -108,7 +131,7 @@ internal static class SignerFactory
         X509Certificate2 certificate = CaFiles.ReadCertificate(options.Ca);
         try
         {
-            WarnOfDates(context, certificate);
+            CheckDates(context, certificate);
             return new LocalSigner(certificate, CaFiles.ReadSigningKey(options, certificate), policy, context.Console.Clock, context.Log) { OnIssued = onIssued };
         }
         catch

@@ -55,9 +55,15 @@ public sealed class TlsPolicy : IDisposable
                 $"AllowedCN and AllowedHostname are mutually exclusive (cn={Quote(settings.AllowedCommonNames)}, hostname={Quote(settings.AllowedHostnames)})",
                 $"keep one of {settings.Flag("cert-allowed-cn")} and {settings.Flag("cert-allowed-hostname")}");
         }
-        // Compat: Go says nothing, and every caller is accepted.
-        if (settings is { Side: TlsSide.Client, AllowedHostnames.Count: > 0, DemandsClientCertificate: false })
-            log.Warn("--client-cert-allowed-hostname has no effect: clients are not asked for a certificate", ("cure", "add --client-cert-auth and --trusted-ca-file"));
+        if (settings is { HasCertificate: true, DemandsClientCertificate: false }
+            && settings.AllowedCommonNames.Count + settings.AllowedHostnames.Count > 0)
+        {
+            string flag = (settings.Side == TlsSide.Peer ? "--peer" : "--client")
+                + (settings.AllowedHostnames.Count > 0 ? "-cert-allowed-hostname" : "-cert-allowed-cn");
+            throw new TlsConfigException(
+                $"{flag} would admit every caller, because callers are not asked for a certificate",
+                $"add {settings.Flag("client-cert-auth")} and {settings.Flag("trusted-ca-file")}, or remove {flag} to admit everybody");
+        }
         NamedFile caFile = new(settings.TrustedCaFile, settings.Flag("trusted-ca-file")), crlFile = new(settings.CrlFile, settings.CrlFlag);
         _authorities = Watch("CA bundle", caFile, AuthorityBundle.Read, AuthorityBundle.StandIn, log);
         if (!settings.ReloadsTrustedCa)

@@ -96,16 +96,17 @@ public sealed class PolicyTests : IDisposable
         Served(_pki.Issue()) with { Side = TlsSide.Peer, AllowedCommonNames = ["a", "b"], AllowedHostnames = ["c"] },
         "AllowedCN and AllowedHostname are mutually exclusive (cn=[\"a\" \"b\"], hostname=[\"c\"])", "--peer-cert-allowed-cn");
 
-    [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public void Load_AllowedHostnames_CountOnlyWhereCertificatesAreAskedFor(bool asks, int warnings)
+    [Fact]
+    public void Load_AllowedNames_NeedCallersToShowACertificate()
     {
-        var sink = new LogLines();
-        Logger log = sink.Log;
-        TlsSettings settings = Served(_pki.Issue()) with { AllowedHostnames = ["a.example"], TrustedCaFile = asks ? _pki.CaFile : "" };
-        TlsPolicy.Load(settings, log, TimeProvider.System).Dispose();
-        Assert.Equal(warnings, sink.All.Count(static line => line.Contains("--client-cert-allowed-hostname has no effect", StringComparison.Ordinal)));
+        TlsSettings client = Served(_pki.Issue()) with { AllowedHostnames = ["a.example"] };
+        Refused(
+            client, "--client-cert-allowed-hostname would admit every caller, because callers are not asked for a certificate",
+            "--trusted-ca-file");
+        Refused(
+            Served(_pki.Issue()) with { Side = TlsSide.Peer, AllowedCommonNames = ["a"] },
+            "--peer-cert-allowed-cn would admit every caller, because callers are not asked for a certificate", "--peer-trusted-ca-file");
+        TlsPolicy.Load(client with { TrustedCaFile = _pki.CaFile }, Logger.None, TimeProvider.System).Dispose();
     }
 
     [Fact]

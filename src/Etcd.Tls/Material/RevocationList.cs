@@ -1,9 +1,9 @@
 using System.Formats.Asn1;
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Tls.Material;
 
@@ -62,12 +62,22 @@ internal sealed class RevocationList
         return null;
     }
 
-    /// <param name="bytes">DER, or PEM around it.</param>
+    /// <param name="bytes">One list in DER, or any number of them in PEM, as for several CAs.</param>
     /// <exception cref="AsnContentException">Not a revocation list.</exception>
     internal static RevocationList Parse(byte[] bytes)
     {
-        byte[] der = PemBlock.ReadAll(TextFile.DecodePem(bytes)).FirstOrDefault(static block => block.Label == "X509 CRL")?.Bytes ?? bytes;
         var list = new RevocationList();
+        string text = TextFile.DecodePem(bytes);
+        // Joined lists are parted, because a list that is skipped would admit those whom it names.
+        IEnumerable<PemItem> blocks = PemItem.ReadAll(PemItem.DescribeJoined(text) is null ? text : PemItem.Tidy(text))
+            .Where(static block => block.Label == "X509 CRL");
+        foreach (byte[] der in blocks.Select(static block => block.Bytes).DefaultIfEmpty(bytes))
+            list.Add(der);
+        return list;
+    }
+
+    private void Add(byte[] der)
+    {
         AsnReader contents = new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadSequence();
         if (contents.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
             contents.ReadInteger(); // The version; absent in version 1.
@@ -77,11 +87,10 @@ internal sealed class RevocationList
         if (contents.HasData && IsTime(contents.PeekTag()))
             contents.ReadEncodedValue(); // Next update.
         if (!contents.HasData || !contents.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
-            return list;
+            return;
         AsnReader revoked = contents.ReadSequence();
         while (revoked.HasData)
-            list._serials.Add(new BigInteger(revoked.ReadSequence().ReadIntegerBytes().Span, isUnsigned: true, isBigEndian: true));
-        return list;
+            _serials.Add(new BigInteger(revoked.ReadSequence().ReadIntegerBytes().Span, isUnsigned: true, isBigEndian: true));
     }
 
     private static bool IsTime(Asn1Tag tag) => tag.HasSameClassAndValue(s_utcTime) || tag.HasSameClassAndValue(s_generalizedTime);

@@ -44,9 +44,9 @@ internal static class ListCommand
         invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(rows) : string.Concat(rows.Select(ToLine)));
         if (PkiCommands.Guard(new ClientFiles(invocation.Globals.Text("cert"), invocation.Globals.Text("cacert")).HasCaFromBeforeTheList))
         {
-            invocation.Terminal.Error.WriteLine(
-                "warning: this list may be incomplete. The CA was in use before the cluster began to list keys, so members also accept "
-                + "its client certificates that are not shown here. To end that, run: etcdctl pki rotate");
+            invocation.End(CommandOutcome.Incomplete(
+                "this list may be incomplete. The CA was in use before the cluster began to list keys, so members also accept "
+                + "its client certificates that are not shown here. To end that, run: etcdctl pki rotate"));
         }
 
         Row RowOf(string kind, string name, Holder holder) =>

@@ -66,6 +66,8 @@ internal static class UpCommand
             SetupReport.Print(invocation, actions, ClusterSetup.NextCommands(plan), ClusterSetup.Warnings(plan));
             PkiCommands.WarnOnSealedMember(
                 invocation, actions.Select(static one => Path.ChangeExtension(one.Path, null) + "-key.pem").Distinct());
+            if (SetupAdvice.FindUnrevoked(plan) is { } unrevoked)
+                invocation.End(CommandOutcome.Incomplete(unrevoked));
             return 0;
         });
         return Task.CompletedTask;

@@ -76,7 +76,7 @@ internal sealed class MemberFiles
     {
         var text = new StringBuilder();
         foreach ((string flag, string value) in Settings().Concat(RevocationLists()))
-            text.Append(Variable(flag)).Append("=\"").Append(value).Append("\"\n");
+            text.Append(Variable(flag)).Append("=\"").Append(Escape(value)).Append("\"\n");
         return text.ToString();
     }
 
@@ -95,6 +95,10 @@ internal sealed class MemberFiles
 
     // Compat: Go's etcd takes a revocation list from a config file only under the names of its own structure.
     private static string YamlLists(string file) => $"ClientTLSInfo:\n  CRLFile: {file}\nPeerTLSInfo:\n  CRLFile: {file}\n";
+
+    /// <summary>Between double quotes, systemd and a shell read these four characters alike after a backslash.</summary>
+    private static string Escape(string value) =>
+        string.Concat(value.Select(static each => each is '\\' or '"' or '$' or '`' ? $"\\{each}" : $"{each}"));
 
     private static string Variable(string flag) => "ETCD_" + flag.ToUpperInvariant().Replace('-', '_');
 

@@ -30,12 +30,6 @@ internal static class SetupAdvice
                 + "Give the peers their own CA, in three stages without an outage:\n"
                 + $"  etcdctl pki rotate --out {Quote(plan.Directory)} --peers --stage 1";
         }
-        string[] absent = [.. layout.FindMembers().Except(plan.Members.Select(static member => member.Name), StringComparer.Ordinal)];
-        if (absent.Length > 0)
-        {
-            yield return $"--members leaves out most of the cluster ({string.Join(", ", absent)}), so nobody was revoked. "
-                + "To revoke several members, leave out one more in each run";
-        }
         string[] switches = [.. plan.Members.Select(member => SwitchUnit(plan, member, layout.MemberFolder(member.Name))).OfType<string>()];
         if (switches.Length > 0)
         {
@@ -43,6 +37,15 @@ internal static class SetupAdvice
                 + "After copying the folders, switch one member after the other; each command waits until its member serves:\n  "
                 + string.Join("\n  ", switches);
         }
+    }
+
+    /// <returns>Null, or why the members that the plan leaves out still have their rights.</returns>
+    public static string? FindUnrevoked(ClusterPlan plan)
+    {
+        IEnumerable<string> named = plan.Members.Select(static member => member.Name);
+        string[] absent = [.. new ClusterLayout(plan.Directory).FindMembers().Except(named, StringComparer.Ordinal)];
+        return absent.Length == 0 ? null : $"--members leaves out most of the cluster ({string.Join(", ", absent)}), so nobody was revoked. "
+            + "To revoke several members, leave out one more in each run";
     }
 
     private static string[] Start(ClusterPlan plan, ClusterMember member, string folder)

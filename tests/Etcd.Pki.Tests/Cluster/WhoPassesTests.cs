@@ -82,7 +82,7 @@ public sealed class WhoPassesTests : IDisposable
         Apply(Plan(Three));
         Apply(Plan("a=10.0.0.1"));
         Assert.False(IsListed(Serial("b/ssl/peer.pem")));
-        Assert.Contains("nobody was revoked", Assert.Single(ClusterSetup.Warnings(Plan("a=10.0.0.1"))), StringComparison.Ordinal);
+        Assert.Contains("nobody was revoked", SetupAdvice.FindUnrevoked(Plan("a=10.0.0.1")), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,6 +8,30 @@ public sealed class UpTests
 {
     private static readonly string[] s_names = ["a", "b", "c"];
 
+    [Fact]
+    public async Task Up_ThatRevokesNoneOfThoseLeftOut_IsIncomplete()
+    {
+        using var folder = new TempDirectory();
+        Assert.Equal(0, (await Tool.RunAsync("pki", "up", "--members", "a=10.0.0.1,b=10.0.0.2,c=10.0.0.3", "--out", folder.Path)).Code);
+
+        ToolResult result = await Tool.RunAsync("pki", "up", "--members", "a=10.0.0.1", "--out", folder.Path);
+
+        Assert.Equal(3, result.Code);
+        Assert.Contains("nobody was revoked", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact, SystemTest]
+    public async Task Up_TokenWithShellSyntax_IsReadBackAsText()
+    {
+        const string Token = @"a""$(echo b)`echo c`\";
+        using var folder = new TempDirectory();
+        Assert.Equal(0, (await Tool.RunAsync("pki", "up", "--members", "a=10.0.0.1", "--token", Token, "--out", folder.Path)).Code);
+
+        string script = $". {folder.Combine("a/etcd.conf")}; printf %s \"$ETCD_INITIAL_CLUSTER_TOKEN\"";
+
+        Assert.Equal(Token, RealTool.Run("/bin/sh", ["-c", script]).Succeeded().Output);
+    }
+
     [Fact, SystemTest]
     public async Task Up_ThreeMembers_ClusterRunsChecksCleanAndSurvivesARotation()
     {

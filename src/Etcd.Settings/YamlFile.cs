@@ -59,7 +59,7 @@ public static class YamlFile
 
     /// <summary>Looks for what editors and web pages leave in a file. The YAML reader blames another line for it, or none.</summary>
     /// <returns>The first such line, with cause and fix; null if there is none.</returns>
-    private static string? FindStrayCharacter(string content)
+    public static string? FindStrayCharacter(string content)
     {
         foreach ((int index, string line) in content.Split('\n').Index())
         {

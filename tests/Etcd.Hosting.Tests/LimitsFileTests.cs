@@ -28,6 +28,7 @@ public sealed class LimitsFileTests : IDisposable
     [InlineData("- user: *\n  keys-per-second: 1", "in quotes")]
     [InlineData("- user: a\n  user: b", "line 2: user stands twice")]
     [InlineData("- request-per-second: 1", "requests-per-second")]
+    [InlineData("- user:\u00a0a\n  keys-per-second: 1", "line 1 has a no-break space")]
     [InlineData("user: a", "line 1: the file must be a list")]
     public void Mistake_StopsTheStart_AndIsNamed(string text, string expected) =>
         Assert.Contains(expected, Assert.Throws<BootException>(() => Open(text)).Message, StringComparison.Ordinal);

@@ -28,6 +28,10 @@ internal static class LimitsText
         {
             throw Mistake(limit.Start.Line, limit.Message);
         }
+        catch (YamlException) when (YamlFile.FindStrayCharacter(text) is { } stray)
+        {
+            throw new FormatException(stray);
+        }
         catch (YamlException problem)
         {
             throw Mistake(problem.Start.Line, $"{problem.Message.TrimEnd('.')}; indent with spaces, and put values such as \"*\" in quotes");

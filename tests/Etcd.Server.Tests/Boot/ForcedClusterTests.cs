@@ -24,7 +24,6 @@ public sealed class ForcedClusterTests
         Assert.Equal(revision, forced.Kv.CurrentRevision);
     }
 
-    /// <param name="snapshotCount">With a small one, the snapshot says that it is a learner; otherwise an entry does.</param>
     [Fact]
     public async Task ForceNewCluster_LeftOnAfterAnotherMemberWasAdded_DoesNotSplitTheCluster()
     {
@@ -51,6 +50,7 @@ public sealed class ForcedClusterTests
         Assert.Single(cluster["a"].Cluster.Current.Members);
     }
 
+    /// <param name="snapshotCount">With a small one, the snapshot says that it is a learner; otherwise an entry does.</param>
     [Theory]
     [InlineData(2ul)]
     [InlineData(10_000ul)]

@@ -60,7 +60,7 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
         try
         {
             foreach (string path in files)
-                evidence.Keep(await File.ReadAllBytesAsync(path, invocation.Interrupted), path);
+                evidence.Keep(InputLimit.Settings.Read(path), path);
             await evidence.ReadNewestAsync(invocation.Interrupted);
             return evidence;
         }

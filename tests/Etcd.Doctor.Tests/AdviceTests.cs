@@ -32,14 +32,14 @@ public sealed class AdviceTests
         ClusterFacts facts = Holding((1, 0), (40, 30), (1, 0)) with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] };
         Finding finding = facts.OnlyFinding();
         Assert.Contains("(m1: revision 1, 0 keys; m2: revision 40, 30 keys; m3: revision 1, 0 keys)", finding.What, StringComparison.Ordinal);
-        Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 snapshot save member-2.db", finding.Command);
+        Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 snapshot save member-2.db --allow-stale", finding.Command);
     }
 
     [Fact]
     public void Alarm_ForAMemberWithLess_SavesItBeforeItIsRemoved()
     {
         ClusterFacts facts = Holding((40, 30), (1, 0), (40, 30)) with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] };
-        Assert.Matches("snapshot save member-2.db && .* member remove 2 && ", facts.OnlyFinding().Command);
+        Assert.Matches("snapshot save member-2.db --allow-stale && .* member remove 2 && ", facts.OnlyFinding().Command);
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class AdviceTests
         Finding finding = facts.OnlyFinding();
 
         Assert.Contains("(m1: revision 5, 4 keys, hash 8; m2: revision 5, 4 keys, hash 7;", finding.What, StringComparison.Ordinal);
-        Assert.EndsWith("snapshot save member-2.db", finding.Command, StringComparison.Ordinal);
+        Assert.EndsWith("snapshot save member-2.db --allow-stale", finding.Command, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -23,7 +23,9 @@ public sealed class DrillTests
         await site.FailAsync("etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY --if-needed", "another cluster");
         await site.IncompleteAsync(
             "etcd init --name old --address $NET.3 --dir old --archive-url $URL $KEY", "not ready to start", "--from");
-        await site.RunAsync("etcdutl restore $URL --config-file old/etcd.yaml");
+        await site.StopAsync("a");
+        await site.RunAsync("etcdutl restore $URL --config-file old/etcd.yaml --no-fence");
+        await site.StartAsync("a");
         await site.RunAsync(As("a", "put order paid"));
         // With the member's key, which this shell has not been given.
         await site.UntilAsync(As("a", "archive revert $URL --prefix order --rev 1"), "1 to delete");
@@ -43,6 +45,7 @@ public sealed class DrillTests
         await site.UntilAsync(As("old", "archive status"), "timeline 2\nstatus   healthy");
         await site.RunAsync(As("old", "archive status"), "earlier  ", "etcdutl archive list file://");
         await site.FailAsync("etcdutl restore $URL --config-file a/etcd.yaml", "timeline 1: cluster", "timeline 2: cluster");
-        await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "Restored revision 2 of timeline 1");
+        await site.FailAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "the cluster is alive");
+        await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1 --copy", "Restored revision 2 of timeline 1");
     }
 }

@@ -107,7 +107,7 @@ internal static class DataCheck
     }
 
     private static string Save(MemberFacts member, Commands commands) =>
-        commands.At(member, "snapshot", "save", $"member-{member.Id:x}.db");
+        commands.At(member, "snapshot", "save", $"member-{member.Id:x}.db", "--allow-stale");
 
     private static Finding Found(string what, string command) =>
         new("data", Severity.Error, what) { Command = command, NeedsQuorum = true };

@@ -145,6 +145,13 @@ public sealed class AuditCommandTests
         Assert.Matches(@"problem: chain \w+ of c, .* emptied", found.Output);
     }
 
+    [Theory]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
+    [InlineData("members.log", "the logs of other members were not given: cfd149595b925cd4.")]
+    [InlineData("audit.log", "do not say whether the cluster has other members")]
+    public async Task Search_InTheLogOfOneMember_IsIncomplete(string log, string reason) =>
+        Assert.Contains(reason, (await IncompleteAsync(["audit", "search", GoldenLog(log), "--key", "k"])).Error, StringComparison.Ordinal);
+
     [Fact]
     public async Task Search_InAnEmptyFile_Warns()
     {

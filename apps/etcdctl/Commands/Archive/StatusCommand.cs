@@ -42,9 +42,9 @@ internal static class StatusCommand
         {
             Silent = [.. replies.Where(static reply => reply.Failure is not null).Select(static reply => reply.Endpoint)],
         };
-        invocation.ResultOutput().Write(invocation.WritesJson ? report.ToJson() : report.ToText(new LocalTime(invocation.Terminal)));
+        invocation.Report(() => report.ToText(new LocalTime(invocation.Terminal)), report.ToJson);
         if (!report.IsHealthy)
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static Task<Reply[]> AskAsync(Invocation invocation, EtcdClient client, IEnumerable<string> endpoints) =>

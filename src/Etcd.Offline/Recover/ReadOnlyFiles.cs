@@ -3,7 +3,7 @@ using Etcd.Foundation.Files;
 namespace Etcd.Offline.Recover;
 
 /// <summary>A disk that rejects every change. Readers that are shared with the server would set damaged files aside.</summary>
-internal sealed class ReadOnlyFiles(IFileSystem files) : IFileSystem
+public sealed class ReadOnlyFiles(IFileSystem files) : IFileSystem
 {
     public IFile OpenFile(string path, FileOpenMode mode, UnixFileMode permissions = FilePermissions.Private) =>
         mode == FileOpenMode.Read ? files.OpenFile(path, mode, permissions) : throw Rejected(path);

@@ -72,6 +72,8 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         SourceData data = await _reader!.ReadAsync(new Draft(_replacement, restore), cancellationToken);
         if (request.ComparesOldData && _replacement.OldRevision is { } old)
             CompareRevisions(old, data);
+        if (request is { ComparesOldData: true, DiscardsLaterWrites: false } && WantsNewest(data))
+            RejectLaterWrites(data);
         if (request.CheckOldMembersAsync is { } check)
             await check(data.Content.Members, cancellationToken);
 
@@ -184,14 +186,25 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
                 $"this member's present data has revision {old}, and the restored cluster would continue at {data.RaisedRevision}",
                 $"{ifJoined}restore all members, the first one with --bump-revision {RestorePoint.Raise(old, RestorePoint.UsualBump)}");
         }
-        // An operator who names a moment gives up what follows it. A point is not a choice if it is the archive's end.
-        bool wantsNewest = request.Source is ArchiveMoment { Moment: { Revision: null, Time: null, Timeline: null } }
-            && data.Content.Revision >= data.Plan!.Timeline.Head.Mark.Revision;
+    }
+
+    /// <summary>An operator who names a moment gives up what follows it. A point is not such a choice if it is the archive's end.</summary>
+    private bool WantsNewest(SourceData data) => request.Source is ArchiveMoment { Moment: { Revision: null, Time: null, Timeline: null } }
+        && data.Content.Revision >= data.Plan!.Timeline.Head.Mark.Revision;
+
+    private void RejectLaterWrites(SourceData data)
+    {
+        var folders = MemberFolders.Of(request.DataDirectory, request.WalDirectory);
         // A round revision is that of an earlier restore, after which nothing was written.
-        if (wantsNewest && old > data.Content.Revision && old % RestorePoint.UsualBump != 0 && !request.DiscardsLaterWrites)
+        string? later = _replacement!.OldRevision is { } old && old > data.Content.Revision && old % RestorePoint.UsualBump != 0
+            ? $"old data at revision {old}"
+            : OldLog.CountWritesAfter(files, folders, keys, data.Plan!.Timeline.Name.ClusterId, data.Index) is > 0 and var count
+                ? $"old log has later writes ({count})"
+            : null;
+        if (later is not null)
         {
             throw new OfflineException(
-                $"the archive ends at revision {data.Content.Revision}, and this member's old data at revision {old}",
+                $"the archive ends at revision {data.Content.Revision}, and this member's {later}",
                 "to keep those later writes, run `etcdutl recover` on this member instead. To lose them, add --discard-later-writes");
         }
     }

@@ -176,6 +176,18 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     }
 
     [Fact]
+    public async Task Restore_OnlyTheOldLogHasALaterWrite_Stops()
+    {
+        // An InternalRaftRequest that puts the key "k".
+        RecoverCommandTests.Append(Data, true, [new Entry(0, 0, EntryType.Normal, new byte[] { 0x22, 3, 0x0a, 1, (byte)'k' })]);
+
+        ToolResult result = await Tool.RunAsync("restore", EarlyUrl, "--data-dir", Data);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains("old log has later writes (1)", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recover_TheTimelineIsFenced_StopsUntilItIsNamed()
     {
         using IObjectStore store = ObjectStores.Open("file://" + StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive")));

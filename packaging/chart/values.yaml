@@ -81,6 +81,10 @@ restore:
   # A revision in place of that time, and the timeline if several have that moment. 0 for none.
   rev: 0
   timeline: 0
+  # If that moment is not in the newest timeline of archive.url: the number of the newest one, whose writes are then discarded.
+  discard: 0
+  # true makes a copy, which does not fence the cluster of the backup. It needs an archive.url of its own, or none.
+  copy: false
 
 # After most volumes are lost: the pod whose volume becomes a new cluster, such as etcd-2. All pods are stopped while it is set.
 recover: ""

@@ -16,6 +16,9 @@ internal interface IBackupSources
 
     MomentText Moment { get; }
 
+    /// <summary>The number of the archive's newest timeline, if the restore may discard it; otherwise empty.</summary>
+    string DiscardedTimeline => "";
+
     /// <inheritdoc cref="RestoreJobRequest.IsCopy"/>
     bool IsCopy => false;
 

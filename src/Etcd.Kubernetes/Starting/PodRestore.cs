@@ -119,6 +119,8 @@ internal sealed class PodRestore(
     {
         using var job = new RestoreJob(request, files, keys, clock) { Warned = warning => log.Warn(warning) };
         RestoreReport report = await job.PrepareAsync(cancellationToken);
+        if (request.Source is ArchiveMoment)
+            await LaterHistory.RejectDiscardAsync(sources, report.Data.Plan!.Timeline, cancellationToken);
         ClusterAuthority? authority =
             certificates is null ? null : new CaChoice(clock) { Spare = certificates.ChooseCas(record) }.Choose(report.Setup).Authority;
         if (await job.FenceAsync(cancellationToken) is [_, ..] fenced)

@@ -17,7 +17,7 @@ public sealed class SharedSettingsTests
         "next-cluster-version-compatible", "downgrade-check-time", "statefulset", "statefulset-restore-from", "statefulset-restore-at",
         "statefulset-restore-copy",
         "statefulset-restore-rev", "statefulset-restore-timeline", "discovery", "discovery-fallback", "discovery-proxy", "discovery-srv",
-        "statefulset-separate-copy", "statefulset-password-urls", "moved-from", "leader-priority",
+        "statefulset-separate-copy", "statefulset-password-urls", "moved-from", "leader-priority", "statefulset-restore-discard",
         "discovery-srv-name", "discovery-endpoints", "discovery-token", "discovery-dial-timeout", "discovery-request-timeout",
         "discovery-keepalive-time", "discovery-keepalive-timeout", "discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
         "discovery-cert", "discovery-key", "discovery-cacert", "discovery-user", "discovery-password", "compaction-batch-limit",

@@ -20,6 +20,7 @@ internal static class PodFlags
         Moment("at", "The time in that archive to restore, in RFC 3339. Without it, the newest moment."),
         Moment("rev", "The revision in that archive to restore, in place of a time."),
         Moment("timeline", "The timeline of that archive to restore, if several have that moment."),
+        Moment("discard", "The number of the newest timeline in --archive-url, to restore another one and discard its writes."),
         Bool("statefulset-restore-copy", Clustering, false,
             "The restored cluster is a copy: it neither fences the cluster of the backup, nor writes to that cluster's archive.",
             static (o, v) => o.Pod.RestoresCopy = v) with { Since = Setting.OnlyHere },

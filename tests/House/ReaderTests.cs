@@ -1,0 +1,54 @@
+using System.Text.RegularExpressions;
+
+namespace House;
+
+/// <summary>What a user names or sends is read through <c>InputLimit</c> (docs/reference/limits.md#input).</summary>
+public sealed class ReaderTests
+{
+    private const string Unbounded =
+        @"\bFile\.Read(All\w+|Lines\w*)\(|\.ReadToEnd(Async)?\((\w*[cC]ancel\w*|_\w+\.\w+)?\)|(\bIn|[iI]nput)\.CopyTo(Async)?\(";
+
+    /// <summary>The sources that read without a limit, by the reason why they need none.</summary>
+    private static readonly Dictionary<string, string[]> s_exempt = new()
+    {
+        ["the kernel or the system's administrator keeps the file"] =
+        [
+            "apps/etcd/Program.cs", "src/Etcd.Api/Health/ConditionMetrics.cs", "src/Etcd.Api/Http/MemoryReport.cs",
+            "src/Etcd.Client/Connections/EndpointAddress.cs", "src/Etcd.Foundation/Diagnostics/", "src/Etcd.Foundation/Metrics/",
+            "src/Etcd.Foundation/Platform/", "src/Etcd.Hosting/Configuration/DefaultHost.cs", "src/Etcd.Kubernetes/Api/ApiConnection.cs",
+            "src/Etcd.Networking/Dns/DnsResolver.cs", "src/Etcd.Settings/CredentialTool.cs", "src/Etcd.Settings/UnitFiles.cs",
+        ],
+        ["one of our programs has written it, under a name that no user chooses"] =
+        [
+            "apps/etcd/Bitnami/MembershipFiles.cs", "apps/etcd/Commands/Rehearsing/StartTrial.cs", "apps/etcd/Commands/Secrets/",
+            "apps/etcd/Commands/ServiceCheck.cs", "apps/etcd/Commands/ServiceTrial.cs", "apps/etcdutl/Restore/RestoredMember.cs",
+            "src/Etcd.Enrollment/Sealing/RootKeyLink.cs", "src/Etcd.Hosting/Restarting/UnitStamps.cs",
+        ],
+        ["it is in memory already"] =
+        [
+            "apps/etcdctl/Pki/DepotCommands.cs", "src/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/Etcd.Foundation/Files/InputLimit.cs",
+        ],
+        ["only the build for tests has it"] = ["src/Etcd.Foundation/FailPoints/Control/"],
+    };
+
+    [Fact]
+    public void Source_ReadsNothingWholeWithoutALimit() => Assert.DoesNotContain(
+        Matching(Unbounded), static path => !Exempt().Any(each => path.StartsWith(each, StringComparison.Ordinal)));
+
+    [Fact]
+    public void Yaml_HasOneReader() => Assert.Equal(["src/Etcd.Settings/YamlItem.cs"], Matching(@"new Parser\(|YamlStream|Deserializer"));
+
+    /// <summary>The framework also reads the names in a certificate of version 1, which our verifier has not checked.</summary>
+    [Fact]
+    public void AlternativeNames_HaveOneReader() =>
+        Assert.Empty(Matching(@"X509SubjectAlternativeNameExtension|MatchesHostname\(|EnumerateDnsNames\("));
+
+    private static IEnumerable<string> Exempt() => s_exempt.Values.SelectMany(static paths => paths);
+
+    private static string[] Matching(string pattern) =>
+    [
+        .. Repository.Sources("src").Concat(Repository.Sources("apps"))
+            .Where(path => Regex.IsMatch(File.ReadAllText(path), pattern, RegexOptions.None, TimeSpan.FromSeconds(10)))
+            .Select(static path => Repository.WithSlashes(Path.GetRelativePath(Repository.Root, path))),
+    ];
+}

@@ -1,7 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
-using Etcd.Store.Membership;
 
 namespace Etcd.Store.Apply;
 
@@ -15,7 +14,8 @@ public static class RepeatedEntries
     /// <param name="log">Committed entries, also from before the consistent index.</param>
     public static void Prepare(StoreRooms rooms, IEnumerable<Entry> log)
     {
-        if (rooms.Cluster.Current.Version is not { } version || version >= ClusterVersion.V35)
+        // Later releases save the index with every entry, and its term beside it.
+        if (rooms.Backend.ConsistentTerm != 0)
             return;
         ulong saved = rooms.Backend.ConsistentIndex;
         HashSet<long> granted = [], revoked = [];
@@ -37,7 +37,7 @@ public static class RepeatedEntries
         active.RemoveWhere(alarm => alarm.Type == AlarmType.None || rooms.Alarms.Get(alarm.Type).Any(one => one.MemberID == alarm.Member));
         if (granted.Count + active.Count == 0)
             return;
-        rooms.Backend.BeginApply(saved, rooms.Backend.ConsistentTerm);
+        rooms.Backend.BeginApply(saved, term: 0);
         foreach (long id in granted.Order())
             rooms.Leases.Remove(id);
         foreach ((ulong member, AlarmType type) in active.Order())

@@ -34,7 +34,7 @@ public sealed class ServiceTests
     [Fact]
     public void Init_WhereADropInNamesAConfigFile_IsNotReady() => Run("""
         echo 'name: a' >/etc/other.yaml; drop_in Environment=ETCD_CONFIG_FILE=/etc/other.yaml
-        init >said; says 'not ready'; says 'reads /etc/other.yaml instead'
+        fails init; says 'not ready'; says 'reads /etc/other.yaml instead'
         """);
 
     [Fact]

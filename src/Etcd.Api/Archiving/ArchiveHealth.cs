@@ -7,7 +7,11 @@ namespace Etcd.Api.Archiving;
 
 /// <param name="Summary">As <see cref="HealthProblem.Summary"/>: it is public.</param>
 /// <param name="Message">For root.</param>
-internal sealed record ArchiveFinding(string Check, HealthLevel Level, string Summary, string Message, string Fix);
+internal sealed record ArchiveFinding(string Check, HealthLevel Level, string Summary, string Message, string Fix)
+{
+    /// <summary>It casts no doubt on a restore of the newest moment.</summary>
+    public bool SparesNewest { get; init; }
+}
 
 /// <summary>Judges an archive's status, for the health checks, the status call and the metrics alike.</summary>
 internal static class ArchiveHealth
@@ -54,7 +58,8 @@ internal static class ArchiveHealth
     /// <remarks>A fenced cluster stops archiving on purpose. The member's own check reports the fence, also without an archive.</remarks>
     public static IEnumerable<ArchiveFinding> ProblemsOf(ArchiveStatus status, DateTimeOffset now) => status.Fence is not null
         ? []
-        : OfFork(status).Concat(OfWriting(status)).Concat(OfHistory(status, now)).Concat(OfProof(status, now)).Concat(OfRetention(status));
+        : OfFork(status).Concat(OfWriting(status)).Concat(OfHistory(status, now)).Concat(OfProof(status, now))
+            .Concat(OfRetention(status).Select(static found => found with { SparesNewest = true }));
 
     private static IEnumerable<ArchiveFinding> OfFork(ArchiveStatus status)
     {
@@ -100,7 +105,12 @@ internal static class ArchiveHealth
     private static IEnumerable<ArchiveFinding> OfHistory(ArchiveStatus status, DateTimeOffset now)
     {
         if (status.MissingKey is { } key)
-            yield return new(History, HealthLevel.Warning, "has archived moments that its keys do not open", key.Message, key.Fix);
+        {
+            yield return new(History, HealthLevel.Warning, "has archived moments that its keys do not open", key.Message, key.Fix)
+            {
+                SparesNewest = true,
+            };
+        }
         if (status.Loss is { } loss)
         {
             HealthLevel level = status.Spans.Count == 0 ? HealthLevel.Error : HealthLevel.Warning;
@@ -111,7 +121,10 @@ internal static class ArchiveHealth
             yield return new(
                 History, HealthLevel.Warning, "has a recent gap in its archive",
                 $"the moments just before revision {after.From.Revision} cannot be restored",
-                "look for \"gap\" in the writer's log, which names the cause; this warning ends an hour after the gap");
+                "look for \"gap\" in the writer's log, which names the cause; this warning ends an hour after the gap")
+            {
+                SparesNewest = true,
+            };
         }
     }
 

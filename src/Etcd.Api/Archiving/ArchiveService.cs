@@ -89,7 +89,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         }
         response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
-            .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));
+            .Select(static found => new ArchiveFault { Message = found.Message, Fix = found.Fix, SparesNewest = found.SparesNewest }));
     }
 
     private string NameOf(ulong id) =>

@@ -19,6 +19,8 @@ public sealed class ArchiveWaitTests
     {
         var status = new ArchiveStatusResponse { Url = "file:///share", AppliedIndex = 9, RestorableIndex = 9 };
         Assert.Equal("", await WarningsAsync(status));
+        status.Problems.Add(new ArchiveFault { Message = "an old base needs a lost key", SparesNewest = true });
+        Assert.Equal("", await WarningsAsync(status));
         status.Problems.Add(new ArchiveFault { Message = "timeline 1 has vanished" });
         Assert.Matches("^Incomplete: .*timeline 1 has vanished.* would give the access back", await WarningsAsync(status));
     }

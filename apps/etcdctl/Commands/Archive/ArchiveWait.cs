@@ -62,7 +62,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         }
         catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
         {
-            obstacle = Status?.Problems.FirstOrDefault()?.Message ?? $"it took more than {s_limit.TotalSeconds:0} s";
+            obstacle = DoubtIn(Status) ?? $"it took more than {s_limit.TotalSeconds:0} s";
         }
         if (obstacle is not null)
         {
@@ -71,6 +71,9 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
                 + "see: etcdctl archive status"));
         }
     }
+
+    private static string? DoubtIn(ArchiveStatusResponse? status) =>
+        status?.Problems.FirstOrDefault(static problem => !problem.SparesNewest)?.Message;
 
     private async Task<string?> FindObstacleAsync(CancellationToken cancellationToken)
     {
@@ -87,7 +90,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         long began = TimeProvider.System.GetTimestamp();
         while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index))
         {
-            if (status.Problems.Count > 0 && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
+            if (DoubtIn(status) is not null && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
                 break;
             await Task.Delay(s_pause, cancellationToken);
             // Only the writer knows of the set-up. The user's endpoint may be the only way to it.
@@ -98,7 +101,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
                 ?? await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
         }
         // An archive that has a problem may be the wrong one, such as a bare mount point.
-        return status.Problems.FirstOrDefault()?.Message;
+        return DoubtIn(status);
     }
 
     /// <returns>Null if the writer is out of reach. If it is down, another member takes over.</returns>

@@ -24,6 +24,9 @@ public sealed record StoreRooms(
     /// <summary>Their memory, without the history of the v2 store.</summary>
     public long Bytes => Backend.ChecksumBytes + Mvcc.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes;
 
+    /// <summary>What the next entry takes back first; null for nothing.</summary>
+    internal RepeatedEntries? Repeated { get; set; }
+
     /// <summary>Reads the state from a database. The members follow with <see cref="LoadSnapshot"/>.</summary>
     /// <exception cref="Foundation.CorruptException">A record is damaged.</exception>
     public static StoreRooms Open(
@@ -55,7 +58,11 @@ public sealed record StoreRooms(
     {
         inDatabase = entry.Index <= Backend.ConsistentIndex;
         if (!inDatabase)
+        {
             Backend.BeginApply(entry.Index, entry.Term);
+            Repeated?.TakeBack(this, entry.Index);
+            Repeated = null;
+        }
         FailPoint.Reach(entry.Type == EntryType.Normal ? "beforeApplyOneEntryNormal" : "beforeApplyOneConfChange");
         FailPoint.FailDisk("applyEntryError");
         AppliedEntry done = machine.Apply(entry, new ApplyContext(inDatabase, now, unixNanoseconds));

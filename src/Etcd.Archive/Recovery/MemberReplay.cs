@@ -2,6 +2,7 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
+using Etcd.Store.Apply;
 
 namespace Etcd.Archive.Recovery;
 
@@ -30,6 +31,7 @@ public sealed class MemberReplay(IFileSystem files, string databasePath, Keyring
         {
             foreach (Entry entry in entries.Where(entry => entry.Index > state.Index))
                 state.Additions.Read(entry);
+            RepeatedEntries.Prepare(state.Rooms, entries);
             long now = clock.UnixNanoseconds();
             foreach (Entry entry in entries)
             {

@@ -69,9 +69,8 @@ internal sealed class StateLoader(
         try
         {
             RestartChecks.CheckLayout(backend);
-            bool isFromGo = DatabaseAheadOfLog.IsFromGo(backend, options);
             var marks = new DamageMarks(files, options);
-            bool mayBeAhead = isFromGo && !marks.HasV2Keys;
+            bool mayBeAhead = DatabaseAheadOfLog.IsFromGo(backend, options) && !marks.HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);
             LoadMembers(rooms, start, snapshot?.Data ?? default);
@@ -92,8 +91,7 @@ internal sealed class StateLoader(
                 marks.WasForced = false;
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             ulong committed = recovery.HardState.Commit;
-            if (isFromGo)
-                RepeatedEntries.Prepare(rooms, recovery.Entries.TakeWhile(entry => entry.Index <= committed));
+            RepeatedEntries.Prepare(rooms, recovery.Entries.TakeWhile(entry => entry.Index <= committed));
             MemoryStorage entries = FillStorage(start, recovery);
             return new BootedMember
             {

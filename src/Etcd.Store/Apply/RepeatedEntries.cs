@@ -8,9 +8,16 @@ namespace Etcd.Store.Apply;
 /// results again.</summary>
 /// <remarks>That release saves the index only when a key, a user or a role changes. Of its other changes, a new lease and the end of an
 /// alarm would let an earlier write succeed that was rejected the first time.</remarks>
-public static class RepeatedEntries
+public sealed class RepeatedEntries
 {
-    /// <param name="rooms">Of a database that Go's etcd has written last.</param>
+    private readonly ulong _firstIndex;
+    private readonly long[] _leases;
+    private readonly (ulong Member, AlarmType Type)[] _alarms;
+
+    private RepeatedEntries(ulong firstIndex, long[] leases, (ulong, AlarmType)[] alarms) =>
+        (_firstIndex, _leases, _alarms) = (firstIndex, leases, alarms);
+
+    /// <summary>Does nothing unless that release has written the database.</summary>
     /// <param name="log">Committed entries, also from before the consistent index.</param>
     public static void Prepare(StoreRooms rooms, IEnumerable<Entry> log)
     {
@@ -35,14 +42,17 @@ public static class RepeatedEntries
         // A lease with keys is older than the index, because attaching a key saves the index.
         granted.RemoveWhere(id => rooms.Leases.KeysOf(id) is not []);
         active.RemoveWhere(alarm => alarm.Type == AlarmType.None || rooms.Alarms.Get(alarm.Type).Any(one => one.MemberID == alarm.Member));
-        if (granted.Count + active.Count == 0)
-            return;
-        rooms.Backend.BeginApply(saved, term: 0);
-        foreach (long id in granted.Order())
-            rooms.Leases.Remove(id);
-        foreach ((ulong member, AlarmType type) in active.Order())
+        rooms.Repeated = granted.Count + active.Count == 0 ? null : new(saved + 1, [.. granted.Order()], [.. active.Order()]);
+    }
+
+    /// <summary>Call it inside the first entry that is applied to the database.</summary>
+    internal void TakeBack(StoreRooms rooms, ulong index)
+    {
+        if (index != _firstIndex)
+            return; // A snapshot has replaced the database.
+        Array.ForEach(_leases, rooms.Leases.Remove);
+        foreach ((ulong member, AlarmType type) in _alarms)
             rooms.Alarms.Activate(member, type);
-        rooms.Backend.EndApply();
     }
 
     /// <returns>Null unless it is about a lease or an alarm.</returns>

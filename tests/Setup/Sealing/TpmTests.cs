@@ -101,7 +101,7 @@ public sealed class TpmTests
             --server type=tcp,port=2321,bindaddr=127.0.0.1 --ctrl type=tcp,port=2322,bindaddr=127.0.0.1
         }
         start_member() {
-          mkdir -p $own
+          mkdir -p $own; : >log
           for each in $(sed -n s/^LoadCredentialEncrypted=//p /etc/systemd/system/etcd.service.d/*); do
             systemd-creds decrypt --name=${each%:*} ${each#*:} $own/${each%:*}
           done

@@ -28,9 +28,9 @@ internal static class LimitsText
         {
             throw Mistake(limit.Start.Line, limit.Message);
         }
-        catch (YamlException) when (YamlFile.FindStrayCharacter(text) is { } stray)
+        catch (YamlException problem) when (YamlFile.FindStrayCharacter(text) is { } stray)
         {
-            throw new FormatException(stray);
+            throw new FormatException(stray, problem);
         }
         catch (YamlException problem)
         {

@@ -78,7 +78,7 @@ internal static class VerifyCommand
         bool awaitsSignatures = found.Unverified.Count <= open.Length && found.Unverified.All(static each => each.Why == Doubt.Unsigned)
             && open.All(chain => chain.LastSigned.Time > recent);
         return (awaitsSignatures ? found with { Unverified = [] } : found).IsComplete
-            && found.Chains.All(static chain => chain.Kept?.Sequence >= chain.FirstSequence);
+            && found.Chains.All(static chain => chain.Kept is { } kept ? kept.Sequence >= chain.FirstSequence : chain.EndsWithStop);
     }
 
     private static void Write(JsonResult json, Verification found, bool isComplete) => json
@@ -108,6 +108,7 @@ internal static class VerifyCommand
             + (chain.IsTrusted ? "" : evidence.IsEmpty ? $" (not checked: give {Evidence.FlagNames})" : " (not among the trusted keys)");
         yield return chain.Kept switch
         {
+            null when chain.EndsWithStop => "  end      the member's signed stop; only --archive-url or --checkpoint can show a later start",
             null => $"  end      not checked: {evidence.WhyNoCheckpoint}",
             { } kept when kept.Sequence < chain.FirstSequence => "  end      not checked: the checkpoint is older than these files",
             { } kept => $"  end      compared with the checkpoint of {kept.Text("time")}",

@@ -13,6 +13,9 @@ public sealed record ChainReport(AuditLine First)
 
     public long LastSequence { get; internal set; }
 
+    /// <summary>Its last line is the signed one of an orderly stop, so that run of the member has no further line.</summary>
+    public bool EndsWithStop => LastSigned.Sequence == LastSequence && LastSigned.Verb == Checkpoint.Stop;
+
     /// <summary>Lines that the member counted as lost.</summary>
     public long Lost { get; internal set; }
 

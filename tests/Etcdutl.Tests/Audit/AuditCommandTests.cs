@@ -26,9 +26,10 @@ public sealed class AuditCommandTests
         Assert.Matches(@"\d\d:\d\d:\d\d\.\d{3}Z ", found);
         string[] verify = ["audit", "verify", logs.Path, "--archive-url", member.Url];
         await Wait.ForAsync(() => Tool.RunAsync(verify), static result => result.ExitCode == 0);
+        Assert.Contains("end      not checked", (await IncompleteAsync(verify[..3])).Output, StringComparison.Ordinal);
         member.Server.Stop();
 
-        Assert.Contains("end      not checked", (await IncompleteAsync(verify[..3])).Output, StringComparison.Ordinal);
+        Assert.Contains("the member's signed stop", (await Tool.RunAsync(verify[..3])).Succeeded().Output, StringComparison.Ordinal);
         Assert.EndsWith("no problem found\n", (await Tool.RunAsync(verify)).Succeeded().Output, StringComparison.Ordinal);
         (await Tool.RunAsync("archive", "verify", member.Url, "--skip-replay")).Succeeded();
         string[] lines = await File.ReadAllLinesAsync(path);

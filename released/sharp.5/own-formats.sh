@@ -19,5 +19,6 @@ tar xzf "$here/own-formats.tar.gz"
 serves new green; as new put /app/color red >/dev/null || fail "the new cluster takes no write"; stop
 mv archive away
 serves managed blue; as app put /app/color red | grep -q fenced || fail "the old cluster has forgotten its fence"
+as managed get /app/color | grep -q fenced || fail "the old cluster serves a linearizable read"
 as managed invitation list >/dev/null || fail "the invitations cannot be read"; stop
 echo ok

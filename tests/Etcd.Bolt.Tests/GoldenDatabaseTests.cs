@@ -98,7 +98,8 @@ public sealed class GoldenDatabaseTests
         using BoltReadTransaction read = database.BeginRead();
         using var copy = new MemoryStream();
         read.CopyTo(copy);
-        Assert.Equal(file, copy.ToArray());
+        // This project's server puts the v2 keys after the database.
+        Assert.Equal(name.StartsWith("v2-appendix", StringComparison.Ordinal) ? file[..20_480] : file, copy.ToArray());
     }
 
     [Fact]

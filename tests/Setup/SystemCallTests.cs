@@ -21,10 +21,12 @@ public sealed partial class SystemCallTests
         ["open"] = ["openat"],
         ["opendir"] = ["openat", "fstat"],
         ["posix_fadvise"] = ["fadvise64"],
+        ["posix_spawn"] = ["clone", "execve"],
         ["realpath"] = ["getcwd", "readlinkat"],
         ["rmdir"] = ["unlinkat"],
         ["setenv"] = [],
         ["signal"] = ["rt_sigaction"],
+        ["waitpid"] = ["wait4"],
         ["warnx"] = ["write"],
     };
 

@@ -4,6 +4,7 @@ using Etcd.TestKit;
 namespace Etcd.Pki.Tests.Checking;
 
 /// <summary>A name from somebody else's certificate stays one argument of the command that a check prints.</summary>
+[SystemTest]
 public sealed class PrintedCommandTests
 {
     [Theory]

@@ -26,6 +26,8 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
 
     public bool IsEmpty => publicKeys.Count == 0 && _kept.IsEmpty;
 
+    public bool HasCheckpoints => archive is not null || !_kept.IsEmpty;
+
     /// <summary>Why the end of a chain that has no checkpoint here cannot be checked.</summary>
     public string WhyNoCheckpoint => archive is not null
         ? "the archive has no checkpoint of this chain. A new or restored member copies its first one once it has a timeline there"

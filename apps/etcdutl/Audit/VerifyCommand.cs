@@ -50,7 +50,7 @@ internal static class VerifyCommand
         ];
         foreach (string line in lines)
             invocation.Terminal.Out.WriteLine(AuditCommands.Printable(line));
-        bool isComplete = IsComplete(found);
+        bool isComplete = IsComplete(found, evidence);
         invocation.Report(json => Write(json, found, isComplete));
         if (found.Problems.Count > 0)
         {
@@ -71,15 +71,18 @@ internal static class VerifyCommand
     }
 
     /// <summary>Lines that a running member is about to sign do not count, or the check of a busy one could never be done.</summary>
-    private static bool IsComplete(Verification found)
+    private static bool IsComplete(Verification found, Evidence evidence)
     {
         DateTimeOffset recent = TimeProvider.System.GetUtcNow() - s_signingDelay;
         ChainReport[] open = [.. found.Chains.Where(static chain => chain.LastSequence > chain.LastSigned.Sequence)];
         bool awaitsSignatures = found.Unverified.Count <= open.Length && found.Unverified.All(static each => each.Why == Doubt.Unsigned)
             && open.All(chain => chain.LastSigned.Time > recent);
         return (awaitsSignatures ? found with { Unverified = [] } : found).IsComplete
-            && found.Chains.All(static chain => chain.Kept is { } kept ? kept.Sequence >= chain.FirstSequence : chain.EndsWithStop);
+            && found.Chains.All(chain => chain.Kept is { } kept ? kept.Sequence >= chain.FirstSequence : TrustsStop(chain, evidence));
     }
+
+    /// <summary>Checkpoints that were given and lack a chain leave its end in doubt.</summary>
+    private static bool TrustsStop(ChainReport chain, Evidence evidence) => chain.EndsWithStop && !evidence.HasCheckpoints;
 
     private static void Write(JsonResult json, Verification found, bool isComplete) => json
         .Member("ok", isComplete && found.Problems.Count == 0 && found.Chains.Count > 0).Member("complete", isComplete)
@@ -108,7 +111,8 @@ internal static class VerifyCommand
             + (chain.IsTrusted ? "" : evidence.IsEmpty ? $" (not checked: give {Evidence.FlagNames})" : " (not among the trusted keys)");
         yield return chain.Kept switch
         {
-            null when chain.EndsWithStop => "  end      the member's signed stop; only --archive-url or --checkpoint can show a later start",
+            null when TrustsStop(chain, evidence) =>
+                "  end      the member's signed stop; only --archive-url or --checkpoint can show a later start",
             null => $"  end      not checked: {evidence.WhyNoCheckpoint}",
             { } kept when kept.Sequence < chain.FirstSequence => "  end      not checked: the checkpoint is older than these files",
             { } kept => $"  end      compared with the checkpoint of {kept.Text("time")}",

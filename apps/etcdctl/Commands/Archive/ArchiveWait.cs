@@ -11,7 +11,10 @@ namespace Etcdctl.Commands.Archive;
 /// would undo the change, and the command is incomplete.</summary>
 internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30), s_pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A restored cluster begins its timeline only after 30 s.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
     /// <summary>An archive that reports a problem may not recover by itself.</summary>
     private static readonly TimeSpan s_limitWithProblem = TimeSpan.FromSeconds(10);
@@ -90,7 +93,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         long began = TimeProvider.System.GetTimestamp();
         while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index))
         {
-            if (DoubtIn(status) is not null && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
+            if (!status.Starting && DoubtIn(status) is not null && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
                 break;
             await Task.Delay(s_pause, cancellationToken);
             // Only the writer knows of the set-up. The user's endpoint may be the only way to it.

@@ -61,11 +61,17 @@ power_off() {
   for name in "$@"; do await_end "$name"; done
 }
 
-# destroy NAME…: cuts their power at the same moment, and deletes their disks.
-destroy() {
+# cut_power NAME…: ends them at the same moment.
+cut_power() {
   local name
   for name in "$@"; do kill -KILL "${init_pids[$name]}"; done
-  for name in "$@"; do await_end "$name"; rm -rf "$name"; done
+  for name in "$@"; do await_end "$name"; done
+}
+
+# destroy NAME…: cuts their power, and deletes their disks.
+destroy() {
+  cut_power "$@"
+  rm -rf "$@"
 }
 
 await_end() {

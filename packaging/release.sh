@@ -64,6 +64,7 @@ try_on_machines() {
   step deb packaging/try-packages.sh "$steps/packages"
   step rpm packaging/try-rpm.sh "$steps/packages"
   step worst-night packaging/try-worst-night.sh "$steps/packages"
+  step recovery packaging/try-recovery.sh "$steps/packages"
   step large-database packaging/try-large-database.sh "$steps/packages"
   step reboots-tpm packaging/try-reboots.sh "$steps/packages" tpm
   step reboots-vault packaging/try-reboots.sh "$steps/packages" vault

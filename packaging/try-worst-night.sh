@@ -10,10 +10,9 @@ work=${TMPDIR:-/tmp}/etcd-try-packages
 base=$work/$release
 outage_seconds=${OUTAGE_SECONDS:-300}
 source packaging/debian-site.sh
-archive=s3://backups/etcd key=vault:transit/etcd
-variables=("AWS_ENDPOINT_URL=http://$host:9000" AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=backup-secret AWS_EC2_METADATA_DISABLED=true
-  "VAULT_ADDR=https://$host:8200" VAULT_TOKEN=trial VAULT_CACERT=/etc/ssl/vault-ca.pem)
-servers=()
+source packaging/managed-site.sh
+key=vault:transit/etcd
+variables+=("VAULT_ADDR=https://$host:8200" VAULT_TOKEN=trial VAULT_CACERT=/etc/ssl/vault-ca.pem)
 
 say() { printf '%s\n' "$*" >&2; }
 source packaging/debian-machine.sh
@@ -21,47 +20,14 @@ make_base
 if [ -z "${IN_OWN_NETWORK:-}" ]; then exec env -i IN_OWN_NETWORK=1 PATH="$PATH" TMPDIR="${TMPDIR:-/tmp}" OUTAGE_SECONDS="$outage_seconds" \
   unshare --net packaging/try-worst-night.sh "$packages"; fi
 
-await() {
-  local limit=$((SECONDS + 240))
-  until "$@" >await.log 2>&1; do
-    if [ $SECONDS -gt $limit ]; then say "in vain: $*"; cat await.log >&2; exit 1; fi
-    sleep 0.5
-  done
-}
-
-on() { nsenter -t "${init_pids[$1]}" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "${variables[@]}" "${@:2}"; }
-as_root() { on "$1" sh -c '. /etc/etcd/etcdctl.env && etcdctl "$@"' sh "${@:2}"; }
 kube() { kubectl --server https://127.0.0.1:6443 --certificate-authority apiserver/apiserver.crt --token trial --request-timeout 5s "$@"; }
 patroni_leads() { curl -sf http://127.0.0.1:8008/primary; }
-serve() { "${@:2}" >"$1.log" 2>&1 & servers+=($!); }
 
-# boot NAME: a fresh machine on which the package has just been installed.
-boot() {
-  boot_copy "$base" "$1"
-  cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb "$1/debs/etcd.deb"
-  install -m 644 vault-ca.pem "$1/etc/ssl/"
-  on "$1" dpkg -i /debs/etcd.deb >>"$1.log" 2>&1
-}
+prepare() { boot "$1"; install -m 644 vault-ca.pem "$1/etc/ssl/"; }
 
-# set_up NAME init|join ARGUMENT…
-set_up() {
-  on "$1" etcd "$2" --name "$1" --address "$net.${numbers[$1]}" "${@:3}" | tee set-up.log >&2
-  grep -q '^Start it' set-up.log
-  on "$1" systemctl enable --quiet --now etcd
-}
-
-grow() {
-  local name
-  for name in b c; do set_up $name join "$(as_root a member invite $name | grep -o 'etcd1-.*')"; done
-  await as_root a endpoint health --cluster
-}
-
-start_stores() {
-  serve minio env MINIO_ROOT_USER=backup MINIO_ROOT_PASSWORD=backup-secret MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off \
-    MINIO_CI_CD=on "$peers/minio-server/bin/minio" server --quiet --address $host:9000 minio
+start_vault() {
   serve vault env CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true "$peers/vault/bin/vault" server -dev-tls -dev-tls-cert-dir=. \
     -dev-listen-address=$host:8200 -dev-root-token-id=trial -dev-no-store-token
-  await curl -sf -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user backup:backup-secret http://$host:9000/backups
   local vault=(curl -sSf --cacert vault-ca.pem -H 'X-Vault-Token: trial')
   await "${vault[@]}" -d '{"type": "transit"}' https://$host:8200/v1/sys/mounts/transit
   await "${vault[@]}" -d '{}' https://$host:8200/v1/transit/keys/etcd
@@ -92,20 +58,15 @@ END
   await patroni_leads
 }
 
-finish() {
-  kill "${servers[@]}" || true
-  destroy "${!init_pids[@]}"
-  wait
-}
-
 rm -rf "$work/night"; mkdir "$work/night"; cd "$work/night"
 export HOME=$PWD
 trap finish EXIT
 make_bridge
-start_stores
-for name in a b c spare; do boot $name; done
+start_bucket
+start_vault
+for name in a b c spare; do prepare $name; done
 set_up a init --archive-url $archive --encryption-key $key
-grow
+grow a b c
 start_clients
 await as_root a doctor
 
@@ -124,7 +85,7 @@ sleep 3 # The archive has a write after about a second.
 
 say "All three machines are lost"
 destroy a b c
-for name in a b c; do boot $name; done
+for name in a b c; do prepare $name; done
 began=$SECONDS
 set_up a init --from $archive --encryption-key $key
 echo "etcd serves after $((SECONDS - began)) s"
@@ -133,7 +94,7 @@ await kube get configmap first before-the-outage last
 echo "kubectl works after $((SECONDS - began)) s"
 await patroni_leads
 echo "Patroni leads after $((SECONDS - began)) s"
-grow
+grow a b c
 echo "three members vote after $((SECONDS - began)) s"
 await as_root a doctor
 echo "doctor finds nothing after $((SECONDS - began)) s"

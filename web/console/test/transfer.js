@@ -131,6 +131,10 @@ await part('backup: a snapshot, whole or not at all', {}, async (page) => {
     await press(page, 'Download a snapshot');
     await page.getByText(`No file was saved: ${message}.`).waitFor();
   }
+  const noLeader = { status: 503, json: { message: 'etcdserver: no leader' } };
+  await page.route('**/v3/kv/range', (route) => route.fulfill(noLeader), { times: 1 });
+  await press(page, 'Download a snapshot');
+  await page.getByText(/No file was saved: this member is not known to have all writes .*--allow-stale/).waitFor();
   const path = await download(page, 'Download a snapshot');
   expect(downloads, 1, 'files');
   const { header } = await call('kv/range', { key: base64('x') }, server);

@@ -45,7 +45,7 @@ export function Backup({ cluster }: { cluster: Cluster | null }) {
       <h1 class="hidden">Backup</h1>
       {problem && <p class="problem">{isDenied ? 'Only a user with the role root may see the backup.' : problem}</p>}
       {found && <div class={problem ? 'stale' : ''}>{found.url ? <Archive status={found} url={found.url} cluster={cluster} /> : <NoArchive />}</div>}
-      {(found || problem) && !isDenied && <Snapshot cluster={cluster} />}
+      {(found || problem) && !isDenied && <Snapshot />}
     </>
   );
 }
@@ -101,7 +101,7 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
 
 /** The verdict's heading, and the sentence below it. */
 function summarize({ problems, spans, fenced, forked, ahead_revision: ahead }: Status): [string, string] {
-  if (fenced) return ['This cluster is fenced', 'It serves reads, and neither takes writes nor archives.'];
+  if (fenced) return ['This cluster is fenced', 'It serves only serializable reads, and neither takes writes nor archives.'];
   if (forked) return ['Two clusters are running', 'Clients of one do not see the writes to the other.'];
   if (ahead) return ['The backup is ahead of this member', `The archive reaches revision ${ahead}.`];
   const newest = spans?.at(-1);

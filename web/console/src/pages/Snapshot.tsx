@@ -1,22 +1,17 @@
 import { size } from '../bytes';
-import type { Cluster } from '../cluster';
-import { lacksLeader } from '../condition';
 import { Command } from '../parts/Command';
 import { Problem } from '../parts/Problem';
 import { Progress } from '../parts/Progress';
 import { useTask } from '../task';
 import { downloadSnapshot } from '../transfer/snapshot';
 
-export function Snapshot({ cluster }: { cluster: Cluster | null }) {
+export function Snapshot() {
   const { progress, result, problem, start, cancel } = useTask<Awaited<ReturnType<typeof downloadSnapshot>>>();
   return (
     <section aria-labelledby="snapshot">
       <h2 id="snapshot">Snapshot</h2>
       <div class="card snapshot">
         <p>This member's database as one file: all keys, leases, users and roles.</p>
-        {cluster && lacksLeader(cluster) && (
-          <p class="notice">This member has no leader, so its snapshot may lack the latest writes. If another member has one, use that.</p>
-        )}
         {progress ? (
           <Progress
             {...progress}

@@ -136,7 +136,7 @@ public sealed class SigningPolicyReader
             throw Invalid("invalid configuration", "auth_remote needs both \"remote\" and \"auth_key\"");
         if (isRemote && s_localSettings.Any(setting => json.Find(setting) is not null))
             _log.Warning("a profile that points to a remote signer has settings of its own, which are skipped");
-        WarnOfLint(json);
+        RejectLint(json);
         SigningProfile profile = isRemote ? new SigningProfile() : ReadLifetime(json);
         return ReadContents(profile, json) with
         {
@@ -148,7 +148,7 @@ public sealed class SigningPolicyReader
     }
 
     // Compat: the original takes names here, and nothing else.
-    private void WarnOfLint(GoJsonValue json)
+    private static void RejectLint(GoJsonValue json)
     {
         if (json.Find("lint_error_level") is not { } level)
             return;
@@ -156,7 +156,9 @@ public sealed class SigningPolicyReader
             throw Invalid(
                 $"failed to unmarshal configuration: bad LintStatus JSON value: {(level.IsString ? GoJsonWriter.Quote(level.AsString()) : level.AsNumberText("lint.LintStatus"))}",
                 $"\"lint_error_level\" is one of {string.Join(", ", s_lintLevels)}");
-        _log.Warning("lint_error_level is ignored: this build has no certificate linter");
+        // Signing without the linter would issue what the profile forbids.
+        if (level.AsString() != s_lintLevels[0])
+            throw Invalid("this build has no certificate linter", "to sign without one, remove \"lint_error_level\" from the profile");
     }
 
     private static SigningProfile ReadLifetime(GoJsonValue json)

@@ -145,6 +145,14 @@ public sealed class LocalSignerTests : IDisposable
     }
 
     [Fact]
+    public void Policy_ThatAsksForALinter_IsRejected()
+    {
+        byte[] policy = """{"signing":{"default":{"expiry":"1h","usages":["signing"],"lint_error_level":"warn"}}}"""u8.ToArray();
+
+        Assert.Contains("no certificate linter", Assert.Throws<PkiException>(() => SigningPolicyReader.Parse(policy, PkiLog.Silent)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Sign_CtLogServers_AreRefusedClearly() =>
         Assert.Equal(10100, Refused(s_profile with { CtLogServers = ["https://log/"] }, Csr()).Code);
 

@@ -22,10 +22,12 @@ public sealed class ClientRightsTests : IDisposable
         string role = (await MustAsync(Root, "user", "get", "app")).Split(' ')[^1].Trim();
         await MustAsync(Root, "role", "grant-permission", role, "write", "/log/", "--prefix");
 
-        ToolResult again = await Tool.RunAsync(Root, Add("app", "--prefix=/app/", "--prefix=/log/", "--read-only"));
-        Assert.Contains("app keeps its write permissions", again.Error, StringComparison.Ordinal);
+        await MustFailAsync(Root, "app may write", Add("app", "--prefix=/app/", "--read-only"));
+        await MustFailAsync(Root, "app may write", Add("app", "--prefix=/log/today/", "--read-only"));
+        await MustFailAsync(Root, "app may write", "client", "add", "app", "--prefix=/x/", "--read-only", $"--out={_cluster.P("reader")}");
+        await MustFailAsync(Root, "new may write", Add("new", "--prefix=/x/", "--read-only", "--role=root"));
         await MustFailAsync(Root, "no role \"missing\"", Add("app", "--prefix=/more/", "--role=root", "--role=missing"));
-        Assert.Equal("app: readwrite prefix \"/app/\", readwrite prefix \"/log/\"\n", await MustAsync(Root, "client", "list"));
+        Assert.Equal("app: readwrite prefix \"/app/\", write prefix \"/log/\"\n", await MustAsync(Root, "client", "list"));
 
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string csr = new CertificateRequest("CN=app", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();

@@ -89,6 +89,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         if (roles is null or [] && !Keys.Any() && Roles.Count == 0 && !IsProxy)
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
         await CheckRolesAsync();
+        if (IsReadOnly)
+            await RequireNoWritesAsync([.. (roles ?? []).Union(Roles)]);
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
         DateTimeOffset end;
         try
@@ -144,26 +146,38 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             throw new ExitException(ExitCode.Error, $"there is no role \"{missing}\"; see: etcdctl role list");
     }
 
+    /// <summary>All certificates of a client have the same rights. A writer may only get another prefix, in its own folder.</summary>
+    private async Task RequireNoWritesAsync(IReadOnlyList<string> roles)
+    {
+        List<KeyRange> writable = roles.Contains("root") ? [KeyRange.All] : [];
+        foreach (string role in roles.Where(static role => role != "root"))
+        {
+            writable.AddRange((await client.Auth.RoleGetAsync(role, invocation.Interrupted)).Perm
+                .Where(static had => had.PermType != Permission.Types.Type.Read)
+                .Select(static had => KeyRange.Between(had.Key, had.RangeEnd)));
+        }
+        if (writable.Count == 0 || (File.Exists(folder.KeyFile) && !writable.Any(had => Keys.Any(keys => Overlap(had, keys)))))
+            return;
+        string prefixes = string.Concat(Prefixes.Select(static prefix => $" --prefix {ShellWord.Quote(prefix)}"));
+        throw new ExitException(
+            ExitCode.Error,
+            $"{name} may write, and so would these files; nothing was changed. For a client that only reads, run: "
+            + $"etcdctl client add {name}-reader{prefixes} --read-only");
+
+        static bool Overlap(KeyRange one, KeyRange other) => EndsAfter(one, other.Key.Span) && EndsAfter(other, one.Key.Span);
+
+        static bool EndsAfter(KeyRange range, ReadOnlySpan<byte> key) => range.End.IsEmpty
+            ? range.Key.Span.SequenceCompareTo(key) >= 0
+            : range.End.Span is [0] || range.End.Span.SequenceCompareTo(key) > 0;
+    }
+
     private async Task GrantAsync(ClientRole role)
     {
-        IList<Permission> granted = (await client.Auth.RoleGetAsync(role.Name, invocation.Interrupted)).Perm;
+        Permission.Types.Type type = IsReadOnly ? Permission.Types.Type.Read : Permission.Types.Type.Readwrite;
         foreach (KeyRange keys in Keys)
-        {
-            // A grant replaces the one for the same range.
-            bool writes = !IsReadOnly || granted.Any(
-                had => had.Key == keys.Key && had.RangeEnd == keys.End && had.PermType != Permission.Types.Type.Read);
-            Permission.Types.Type type = writes ? Permission.Types.Type.Readwrite : Permission.Types.Type.Read;
             await client.Auth.RoleGrantPermissionAsync(role.Name, type, keys, invocation.Interrupted);
-        }
         foreach (string other in Roles)
             await client.Auth.UserGrantRoleAsync(name, other, invocation.Interrupted);
-        if (IsReadOnly && granted.Any(static had => had.PermType != Permission.Types.Type.Read))
-        {
-            string prefixes = string.Concat(Prefixes.Select(static prefix => $" --prefix {ShellWord.Quote(prefix)}"));
-            invocation.Terminal.Error.WriteLine(
-                $"Warning: {name} keeps its write permissions, with the new certificate too. For a client that only reads, run: "
-                + $"etcdctl client add {name}-reader{prefixes} --read-only");
-        }
     }
 
     /// <summary>The client URLs of the voters, and of the running learners that are not standbys. Such a learner is a voter a few seconds

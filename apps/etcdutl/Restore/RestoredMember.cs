@@ -55,7 +55,7 @@ internal sealed record RestoredMember(
             throw CommandRun.BadArguments("--config-file, --env-file and --unit cannot be set at the same time, choose one");
         try
         {
-            return Combine(flags, FindSource(run), run.Terminal.Error);
+            return Combine(flags, FindSource(run));
         }
         catch (SettingsException problem)
         {
@@ -94,18 +94,20 @@ internal sealed record RestoredMember(
         return From(ServerLaunch.FromUnit(flags.IsChanged(UnitFlag) ? flags.Text(UnitFlag) : UsualUnit));
     }
 
-    private static RestoredMember Combine(FlagSet flags, Source source, ByteWriter warnings)
+    private static RestoredMember Combine(FlagSet flags, Source source)
     {
         MemberSettings settings = source.Settings;
         string InServer(string path) => Path.GetFullPath(Path.Combine(source.Unit?.WorkingDirectory ?? "", path));
         string name = flags.IsChanged(MemberSettings.Name) ? flags.Text(MemberSettings.Name) : settings[MemberSettings.Name] ?? "default";
         string ownData = InServer(settings[MemberSettings.DataDirectory] ?? name + ".etcd");
         string data = flags.IsChanged(MemberSettings.DataDirectory) ? Path.GetFullPath(flags.Text(MemberSettings.DataDirectory)) : ownData;
+        // The member may have another working directory, and would then start without the restored data.
         if (source.Unit is null && !flags.IsChanged(MemberSettings.DataDirectory)
-            && !Path.IsPathRooted(settings[MemberSettings.DataDirectory]))
+            && !Path.IsPathRooted(settings[MemberSettings.DataDirectory]) && !Invocation.Files.DirectoryExists(data))
         {
-            warnings.WriteLine($"warning: {source.Origin} gives no absolute data directory, so {data} is used. "
-                + "If a unit starts the member, repeat this with --unit instead");
+            throw new OfflineException(
+                $"{source.Origin} gives no absolute data directory, and there is none at {data}",
+                "name it with --data-dir. If a unit starts the member, use --unit instead");
         }
         // A restore into another directory leaves the member's log alone.
         bool isOwnData = Invocation.Files.ResolvePath(data) == Invocation.Files.ResolvePath(ownData);

@@ -1,6 +1,4 @@
 using System.Globalization;
-using Etcd.Bolt;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Remedies;
 using Etcd.Store.AtRest;
@@ -40,7 +38,7 @@ public sealed class MemberReplacement : IDisposable
         _old = MemberFolders.Of(_dataDirectory, _walDirectory);
         CheckPlaces();
         _interruptedStamp = FindInterruptedStamp(files, _dataDirectory);
-        OldRevision = ReadOldRevision();
+        OldRevision = OldDatabase.ReadRevision(files, _old.Database);
         _draft = new DraftFolder(files, _dataDirectory);
         try
         {
@@ -183,21 +181,6 @@ public sealed class MemberReplacement : IDisposable
                     $"cannot write to {folder}: {(problem.Owner.Length > 0 ? $"it belongs to user {problem.Owner}" : problem.Reason)}",
                     problem.Owner.Length > 0 ? $"run this as {problem.Owner}, or as root" : "mount it for writing");
             }
-        }
-    }
-
-    private long? ReadOldRevision()
-    {
-        try
-        {
-            var options = new BoltOptions { ReadOnly = true, LockTimeout = TimeSpan.FromTicks(1), InitialMapBytes = 0 };
-            using BoltDatabase database = BoltDatabase.Open(_files, _old.Database, options);
-            using BoltReadTransaction transaction = database.BeginRead();
-            return StoredContent.ReadRevision(transaction);
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or BoltException or CorruptException)
-        {
-            return null; // Lost or damaged data is why people restore.
         }
     }
 

@@ -81,12 +81,34 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
             return Find(_pinned.Clients?.Timeline) is { } used ? await NewestSetup.FindAsync(used, [], context, cancellationToken) : null;
         // An operator who names a timeline may be rejecting the later ones.
         NewestSetup? setup = await NewestSetup.FindAsync(restored, Moment.Timeline is null ? _timelines : [], context, cancellationToken);
-        if (setup?.Stored.Header.Timeline is { } found && found != _timelines[^1].Name)
+        if (setup?.Stored.Header.Timeline is { } found && found != _timelines[^1].Name && !context.Request.IsCopy
+            && await FindRevivedAsync(setup.Content, cancellationToken) is { } revived)
         {
-            context.Warn($"the CAs and clients are those at the end of timeline {found.Number}. "
-                + "If you removed clients or rotated the CAs in a later timeline, do that again, above all for stolen keys");
+            context.LeaveUndone($"the CAs and clients are those at the end of timeline {found.Number}, and {revived}");
         }
         return setup;
+    }
+
+    /// <returns>The access that the newest timeline has ended and this set-up gives back, with the remedy; null if there is none.</returns>
+    private async Task<string?> FindRevivedAsync(ArchivedSetup used, CancellationToken cancellationToken)
+    {
+        ArchivedSetup? later;
+        try
+        {
+            later = (await NewestSetup.FindAsync(_timelines[^1], _timelines, context, cancellationToken))?.Content;
+        }
+        catch (KeyException)
+        {
+            return "the key does not open the later ones. If you have removed clients or rotated the CAs since, do that again";
+        }
+        if (later is null || later.CaLineage != used.CaLineage)
+            return null;
+        List<string> ended = [];
+        if (LaterClients.FindRemoved(used.Users, used.ClientRoles, later.Users, later.ClientRoles) is [_, ..] removed)
+            ended.Add($"a later one lacks {string.Join(", ", removed)}: if you have removed them, run `etcdctl client remove` again");
+        if (later.CaPin != used.CaPin || later.PeerCaGeneration != used.PeerCaGeneration)
+            ended.Add("a later one has newer CAs: run `etcdctl pki rotate` again");
+        return ended.Count > 0 ? string.Join("; ", ended) : null;
     }
 
     /// <summary>Rejects the timeline of a drill that ran while this member's cluster was down. No overlap in time shows that.</summary>

@@ -49,6 +49,11 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
         return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum);
     }
 
+    /// <summary>The users that a later state lacks, and the clients whose certificates it no longer accepts.</summary>
+    public static string[] FindRemoved(
+        IEnumerable<string> users, IEnumerable<string> roles, IEnumerable<string> laterUsers, IEnumerable<string> laterRoles) =>
+        [.. NamesOf(roles.Except(laterRoles).Select(ClientRole.Parse).OfType<ClientRole>()).Union(users.Except(laterUsers))];
+
     private static string[] NamesOf(IEnumerable<ClientRole> clients) =>
         [.. clients.Select(static role => role.Client).Order(StringComparer.Ordinal)];
 }

@@ -1,6 +1,8 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Offline;
+using Etcd.Offline.Restore;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Store.AtRest;
 using Etcd.Store.V2;
@@ -12,12 +14,15 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
 {
     private SnapshotFile? _file;
     private IReadOnlyList<Timeline> _timelines = [];
+    private StoredContent? _old;
 
     public async Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
     {
         _file = SnapshotFile.Open(context.Files, source.Path, source.StandardInput);
         if (source.Archive is { } archive && !context.Request.IsCopy)
             await ReadTimelinesAsync(archive, cancellationToken);
+        if (context.Request is { ComparesOldData: true, RevivesClients: false })
+            _old = OldDatabase.ReadContent(context.Files, MemberFolders.Of(context.Request.DataDirectory).Database, context.Keys);
         return null;
     }
 
@@ -37,6 +42,7 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
         {
             content = draft.Restore.ReadContent(source.Path);
         }
+        RejectRevivedClients(content);
         long raised = RestorePoint.Raise(content.Revision, context.Request.Bump);
         string origin = $"snapshot {hash[..12]}{(replayed.Length > 0 ? " and the log beside it" : "")}";
         return Task.FromResult(
@@ -44,6 +50,19 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
     }
 
     public void Dispose() => _file?.Dispose();
+
+    /// <summary>Each member restores the snapshot by itself and must get the same result, so none can repeat a removal.</summary>
+    private void RejectRevivedClients(StoredContent restored)
+    {
+        if (_old is not null && _old.Revision >= restored.Revision && _old.Roles.Contains(IssuedList.RoleName)
+            && LaterClients.FindRemoved(restored.Users, restored.Roles, _old.Users, _old.Roles) is [_, ..] removed)
+        {
+            throw new OfflineException(
+                $"the snapshot would bring back clients that this member's present data lacks: {string.Join(", ", removed)}",
+                "restore from the archive, which keeps them removed. Otherwise add --revive-clients, and run `etcdctl client remove` "
+                + "for each before clients can connect");
+        }
+    }
 
     private async Task ReadTimelinesAsync(IObjectStore archive, CancellationToken cancellationToken)
     {

@@ -178,6 +178,15 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
     }
 
     [Fact]
+    public async Task Restore_RelativeDataDirectoryThatIsNotHere_IsRejected()
+    {
+        string settings = _folder.Combine("etcd.conf");
+        File.WriteAllText(settings, "ETCD_DATA_DIR=relative-to-the-unit\n");
+
+        await AssertRejectedAsync("no absolute data directory", Url, "--env-file", settings);
+    }
+
+    [Fact]
     public async Task Restore_OtherDataDirectory_LeavesTheMembersLogAlone()
     {
         string wal = Directory.CreateDirectory(_folder.Combine("wal")).FullName, settings = _folder.Combine("etcd.conf");

@@ -1,0 +1,37 @@
+using static Setup.Machines;
+
+namespace Setup;
+
+/// <summary>A restore does not let a removed client back in unnoticed.</summary>
+public sealed class RevivedClientTests
+{
+    [Fact]
+    public async Task Snapshot_FromBeforeARemoval_NeedsTheFlag()
+    {
+        const string Restore = "etcdutl restore before.db --config-file a/etcd.yaml";
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "$KEY");
+        await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "snapshot save before.db")}");
+        await site.RunAsync(As("a", "client remove app"));
+        await site.StopAsync("a");
+
+        await site.FailAsync(Restore, "present data lacks: app", "--revive-clients");
+        await site.RunAsync($"{Restore} --revive-clients");
+    }
+
+    [Fact]
+    public async Task EarlierTimeline_WithAClientThatALaterOneHasRemoved_IsIncomplete()
+    {
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "--archive-url $URL $KEY");
+        await site.RunAsync(As("a", "client add app --prefix /app/"));
+        await site.StopAsync("a");
+        await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml");
+        await site.StartAsync("a");
+        await site.UntilAsync(As("a", "archive status"), "timeline 2\nstatus   healthy");
+        await site.RunAsync(As("a", "client remove app"));
+        await site.StopAsync("a");
+
+        await site.IncompleteAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "a later one lacks app");
+    }
+}

@@ -23,8 +23,18 @@ internal static class Program
                 return new Invocation(flags, terminal, interruption.Token);
             }));
 
-    /// <summary>Runs a command and turns an error into a line, a hint and an exit code. etcdctl uses it for the commands that moved from
-    /// there to etcdutl.</summary>
+    /// <summary>Runs the work of etcdutl as part of one of etcdctl's commands, with the errors and hints of etcdutl.</summary>
+    public static async Task RunInAsync(CommandRun run, Func<Task> work)
+    {
+        int code = await ComplainAsync(run.Terminal, run.Interrupted, async () =>
+        {
+            await work();
+            return ExitCode.Success;
+        });
+        run.End(code == ExitCode.Success ? CommandOutcome.Done : CommandOutcome.Failed(code: code));
+    }
+
+    /// <summary>Runs a command and turns an error into a line, a hint and an exit code.</summary>
     public static async Task<int> ComplainAsync(Terminal terminal, CancellationToken interrupted, Func<Task<int>> run)
     {
         try

@@ -35,7 +35,7 @@ public static class CommandLine
             interruption.IsHandled = command.CleansUp;
             using TRun run = begin(command, flags);
             await command.ExecuteAsync(run);
-            return run.ExitCode;
+            return run.Outcome.Code;
         }
         catch (HelpRequestedException)
         {

@@ -27,24 +27,17 @@ public class CommandRun(FlagSet flags, Terminal terminal, CancellationToken inte
     /// <summary>The worst that <see cref="End"/> was given.</summary>
     public CommandOutcome Outcome { get; private set; } = CommandOutcome.Done;
 
-    /// <summary>That of <see cref="Outcome"/>. A command that has printed its own complaint may set it, but never back to 0.</summary>
-    public int ExitCode
-    {
-        get => Outcome.Code;
-        set => End(value == Cli.ExitCode.Success ? CommandOutcome.Done : CommandOutcome.Failed(code: value));
-    }
-
     /// <summary>Cancelled by Ctrl-C or a polite kill.</summary>
     public CancellationToken Interrupted { get; } = interrupted;
 
     /// <summary>Ends the program because of its arguments.</summary>
-    public static ExitException BadArguments(string message) => new(Cli.ExitCode.BadArgs, message);
+    public static ExitException BadArguments(string message) => new(ExitCode.BadArgs, message);
 
     /// <exception cref="ExitException"><c>--write-out</c> names another format.</exception>
     public void RequireSimpleOrJson()
     {
         if (Format is not ("simple" or "json"))
-            throw new ExitException(Cli.ExitCode.BadFeature, $"{Format} not supported as output format; use --write-out=simple or json");
+            throw new ExitException(ExitCode.BadFeature, $"{Format} not supported as output format; use --write-out=simple or json");
     }
 
     /// <summary>Records how the job, or a part of it, has ended. The command goes on, and the reasons are printed last.</summary>

@@ -26,7 +26,8 @@ public sealed class FenceTests
 
         await site.FailAsync(As("app", "put /app/k late"), "cluster is fenced");
         await site.FailAsync(As("app", "get /app/k"), "cluster is fenced");
-        await site.RunAsync($"{As("app", "get /app/k --consistency=s")} && {As("a", "snapshot save fenced.db")}", "early");
+        await site.RunAsync(As("app", "get /app/k --consistency=s"), "early");
+        await site.IncompleteAsync(As("a", "snapshot save fenced.db"), "Snapshot saved", "not a current backup");
         await site.FailAsync(As("a", "snapshot save fenced.db"), "must not replace a backup", "--allow-stale");
         await site.FailAsync(As("a", "doctor"), "is fenced and takes no writes");
         await site.FailAsync(As("a", "archive status"), "status   fenced");

@@ -120,13 +120,14 @@ internal static class PackagedService
             && FileOwner.Find(name.Length > 0 ? name : "root") is { } owner ? ($"{owner.UserId}", $"{owner.GroupId}") : ("etcd", "etcd");
         group = unit is { Group.Length: > 0 } ? Quote(unit.Group) : group;
         // The member searches it for secrets that are commented out, to tell doctor.
-        string shareSettings = folder.SealsKeys ? $"chgrp {group} {folder.EnvironmentFile}; chmod g=r {folder.EnvironmentFile}" : "";
+        (string settings, string shared) = (Quote(folder.EnvironmentFile), Quote(folder.SharedFolder));
+        string shareSettings = folder.SealsKeys ? $"chgrp {group} {settings}; chmod g=r {settings}" : "";
         Run($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
             install -d -m 700 -o {user} -g {group} {Quote(folder.DataDirectory)} {log} {LogFolder}
             chown -hR {user}:{group} {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
-            [ ! -d {folder.SharedFolder} ] || find {folder.SharedFolder} ! -perm -o+r -print0 | xargs -0r chown -h {user}
+            [ ! -d {shared} ] || find {shared} ! -perm -o+r -print0 | xargs -0r chown -h {user}
             {shareSettings}
             {SystemdService.Reload}
             """);

@@ -56,7 +56,7 @@ internal static class SetupCommand
             terminal.Error.Flush();
             terminal.Out.Flush();
         }
-        return run.ExitCode;
+        return run.Outcome.Code;
     }
 
     /// <summary>Writes a line to standard error at once.</summary>

@@ -136,7 +136,7 @@ internal static class EndpointCommands
         foreach (EndpointStatus failed in reports.Where(static report => report.Error.Length > 0))
         {
             invocation.Terminal.Error.WriteLine($"Failed to get the status of endpoint {failed.Endpoint} ({failed.Error})");
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
         }
         // Only the table has a row for a member that did not answer. Scripts rely on the lines of the other formats.
         invocation.Printer.Status(invocation.Printer is TablePrinter ? reports : [.. reports.Where(static report => report.Error.Length == 0)]);

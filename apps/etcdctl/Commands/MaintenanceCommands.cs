@@ -113,7 +113,7 @@ internal static class MaintenanceCommands
         IReadOnlyList<string> endpoints = await EndpointCommands.EndpointsAsync(invocation);
         EtcdClient client = await invocation.ConnectAsync();
         if (!await DefragAsync(client, endpoints, invocation.Terminal, invocation.Interrupted))
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static async Task MoveLeaderAsync(Invocation invocation)

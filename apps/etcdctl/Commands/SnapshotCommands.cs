@@ -52,11 +52,8 @@ internal static class SnapshotCommands
             {
                 invocation.Terminal.Error.Write($"hint: this is `etcdutl snapshot {name}` since etcd 3.6\n");
                 var run = new Etcdutl.Invocation(invocation.Globals, invocation.Terminal, invocation.Interrupted);
-                invocation.ExitCode = await Etcdutl.Program.ComplainAsync(invocation.Terminal, invocation.Interrupted, async () =>
-                {
-                    await command.Run!(run);
-                    return run.ExitCode;
-                });
+                await Etcdutl.Program.RunInAsync(invocation, () => command.Run!(run));
+                invocation.End(run.Outcome);
             },
         }.With([.. command.Flags.All, .. Etcdutl.Invocation.GlobalFlags().Where(static flag => flag.Name != "write-out")]);
     }
@@ -71,16 +68,17 @@ internal static class SnapshotCommands
             ? await TakeNamedMemberAsync(invocation)
             : await new CurrentMember(invocation, ClientSettings.From(invocation)).FindAsync();
         if (!invocation.Flags.IsOn(AllowStale))
-            RequireCurrent(source, path, invocation.Terminal);
+            RequireCurrent(source, path, invocation);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
         if (invocation.Globals.IsChanged("command-timeout"))
             limit.CancelAfter(invocation.Globals.Duration("command-timeout") + s_timeToExplain);
         using SnapshotTarget target = SnapshotTarget.Open(path, invocation.Terminal.Out);
         SnapshotResponse last;
+        Logger log = ClientLog.For(invocation.Terminal);
         try
         {
             TimeSpan patience = invocation.Globals.Duration("command-timeout");
-            last = await DownloadAsync(source.Client!, target, source.Endpoint, patience, ClientLog.For(invocation.Terminal), limit.Token);
+            last = await DownloadAsync(source.Client!, target, source.Endpoint, patience, log, limit.Token);
         }
         catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
         {
@@ -90,6 +88,11 @@ internal static class SnapshotCommands
         {
             throw new ExitException(ExitCode.Interrupted, Failure.Describe(refused));
         }
+        // A gRPC proxy may have passed the check and the download to different members.
+        if (SnapshotWarnings.Of(last) is [var doubt, ..] && source.State == CurrentMember.State.Current)
+            throw new ExitException(ExitCode.Interrupted, $"the snapshot is not saved: {doubt}. To save it anyway, add --{AllowStale}");
+        target.Keep();
+        log.Info("saved", ("path", target.Path));
         // Standard output may be the snapshot itself.
         ByteWriter report = target.PartPath is null ? invocation.Terminal.Error : invocation.Terminal.Out;
         report.WriteLine($"Snapshot saved at {path}");
@@ -114,7 +117,7 @@ internal static class SnapshotCommands
         return new CurrentMember.Finding(settings.Endpoints[0], CurrentMember.State.Unconfirmed) { Client = client };
     }
 
-    private static void RequireCurrent(CurrentMember.Finding source, string path, Terminal terminal)
+    private static void RequireCurrent(CurrentMember.Finding source, string path, Invocation invocation)
     {
         switch (source.State)
         {
@@ -132,7 +135,7 @@ internal static class SnapshotCommands
                     $"nothing was saved, because this data must not replace a backup: {source.Problem}. "
                     + $"Name a file that does not exist, or add --{AllowStale}");
             case CurrentMember.State.Suspect:
-                terminal.Error.WriteLine($"warning: {source.Problem}");
+                invocation.End(CommandOutcome.Incomplete($"this snapshot is a rescue, and not a current backup: {source.Problem}"));
                 break;
         }
     }
@@ -160,8 +163,6 @@ internal static class SnapshotCommands
             throw new ExitException(ExitCode.Interrupted, $"the snapshot was damaged on its way and is not saved: {mismatch}");
         log.Info("fetched snapshot", ("endpoint", endpoint), ("size", ByteCount.Format((ulong)checksum.Length)),
             ("took", Stopwatch.GetElapsedTime(started)), ("etcd-version", last.Version));
-        target.Keep();
-        log.Info("saved", ("path", target.Path));
         return last;
     }
 

@@ -48,7 +48,7 @@ internal static class CheckCommand
         else
             invocation.Terminal.Out.Write(string.Concat(findings));
         if (findings.Any(static finding => finding.Level == FindingLevel.Error))
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static EtcdRole? ParseRole(string word) => word switch

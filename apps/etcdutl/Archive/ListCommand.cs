@@ -36,7 +36,7 @@ internal static class ListCommand
         else
             invocation.Terminal.Out.WriteLine(string.Join('\n', timelines.SelectMany(each => Describe(each, archive.Time)).Append(NotChecked)));
         if (timelines.Exists(static each => each.Damage.Count > 0))
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static IEnumerable<string> Describe(Timeline timeline, LocalTime time)

@@ -29,6 +29,14 @@ public sealed class EncryptionReportTests
     }
 
     [Fact]
+    public void ArchiveIsUnread_WithAllFilesDone_IsIncomplete()
+    {
+        var status = new EncryptionStatusResponse { Location = "file:key", ArchiveIsUnread = true };
+
+        Assert.Equal(3, new EncryptionReport([new MemberEncryption(1, "a", "http://a:2379", status, Failure: null)]).Outcome.Code);
+    }
+
+    [Fact]
     public void ArchiveIsUnread_AlsoWhileFilesAreRewritten_IsAWarningInTextAndJson()
     {
         var status = new EncryptionStatusResponse { Location = "file:key", ArchiveIsUnread = true, PlainFiles = { "db" } };

@@ -81,7 +81,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         if (doctor.WhyAlarmsAreUnknown is { } cause)
             _report.Add("cluster", Outcome.Incomplete, $"cannot list the alarms: {cause}", "repeat this when the cluster has a quorum");
         foreach (string gap in doctor.Gaps)
-            _report.Add("cluster", Outcome.Warning, $"doctor has not seen everything: {gap}");
+            _report.Add("cluster", Outcome.Incomplete, $"doctor has not seen everything: {gap}");
         int others = doctor.Differences.Count - shown.Length;
         _report.Add("cluster", Outcome.Note, $"`etcdctl doctor --before-move` lists {others} more differences");
     }

@@ -34,8 +34,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         Use = "revert <url> --prefix P (--rev N | --at TIME)",
         Short = "Puts the keys below a prefix back as they were, in the running cluster",
         CleansUp = true,
-        Run = static async invocation => invocation.ExitCode =
-            await Etcdutl.Program.ComplainAsync(invocation.Terminal, invocation.Interrupted, () => RunAsync(invocation)),
+        Run = static invocation => Etcdutl.Program.RunInAsync(invocation, () => RunAsync(invocation)),
     }.With(
     [
         .. MomentFlags.All(),
@@ -51,7 +50,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         OpenArchive.PlainFlag(),
     ]);
 
-    private static async Task<int> RunAsync(Invocation invocation)
+    private static async Task RunAsync(Invocation invocation)
     {
         FlagSet flags = invocation.Flags;
         MomentFlags.RequireArguments(invocation, 1, "etcdctl archive revert URL --prefix P (--rev N | --at TIME)");
@@ -66,7 +65,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         Regex? match = ReadMatch(flags);
         EtcdClient client = await invocation.ConnectAsync();
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
-        return await new RevertCommand(invocation, client, archive, KeyRange.Prefix(KvRequests.Bytes(flags.Text("prefix"))), match)
+        await new RevertCommand(invocation, client, archive, KeyRange.Prefix(KvRequests.Bytes(flags.Text("prefix"))), match)
             .RunAsync(moment, since);
     }
 
@@ -84,7 +83,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         }
     }
 
-    private async Task<int> RunAsync(RecoveryTarget moment, long? since)
+    private async Task RunAsync(RecoveryTarget moment, long? since)
     {
         RecoveryPlan plan = await new RecoveryPlanner(archive.Store, await WaitForAsync(moment, since)).PlanAsync(moment, _interrupted);
         using var scratch = new ScratchFolder(invocation);
@@ -122,9 +121,12 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         invocation.Report(json => report.WriteTo(json)
             .Member("timeline", plan.Timeline.Name.Number).Member("revision", past.Kv.CurrentRevision).Member("unchangedSince", seen));
         long left = report[Outcome.ChangedMeanwhile] + report[Outcome.TooLarge];
-        return left == 0 || !_isApplied ? ExitCode.Success : throw new ArchiveException(
-            ArchiveError.Rejected, $"{Plural.Of(left, "key")} could not be put back; see the lines that begin with \"skip\"",
-            $"run the command without --{Yes} and --{Since} to see what still differs");
+        if (left > 0 && _isApplied)
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"{Plural.Of(left, "key")} could not be put back; see the lines that begin with \"skip\"",
+                $"run the command without --{Yes} and --{Since} to see what still differs");
+        }
     }
 
     /// <summary>Waits briefly for a moment that the cluster has passed and the archive has not reached yet.</summary>

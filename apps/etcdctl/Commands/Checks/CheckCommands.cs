@@ -56,7 +56,7 @@ internal static class CheckCommands
         await CleanUpAsync(invocation, clients[0], prefix);
         invocation.Terminal.Out.Write(result.PerfVerdict(load.WritesPerSecond, out bool isFine));
         if (!isFine)
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
     }
 
     private static async Task DataScaleAsync(Invocation invocation)
@@ -80,7 +80,7 @@ internal static class CheckCommands
         if (result.Errors.Count > 0)
         {
             invocation.Terminal.Out.Write(result.ErrorLines());
-            invocation.ExitCode = ExitCode.Error;
+            invocation.End(CommandOutcome.Failed());
             return;
         }
         invocation.Terminal.Out.WriteLine($"PASS: Approximate system memory used : {(after - before) / (1024 * 1024):0.00} MB.");

@@ -10,7 +10,7 @@ namespace Etcdctl.Commands.Encryption;
 /// <summary>Reaches every member: at its client URLs, or else at an endpoint that was given.</summary>
 internal sealed class ClusterEncryption(Invocation invocation, EtcdClient client)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200), s_archiveLimit = TimeSpan.FromSeconds(15);
 
     /// <returns>Sorted by name.</returns>
     public async Task<MemberEncryption[]> AskAllAsync()
@@ -26,6 +26,19 @@ internal sealed class ClusterEncryption(Invocation invocation, EtcdClient client
         {
             string summary = member.Summary;
             progress.Show(() => summary);
+            await Task.Delay(s_interval, invocation.Interrupted);
+            member = await AskAsync(member);
+        }
+        return member;
+    }
+
+    /// <summary>A member that has just started has not read its archive yet.</summary>
+    public async Task<MemberEncryption> WaitForArchiveAsync(MemberEncryption member)
+    {
+        long began = TimeProvider.System.GetTimestamp();
+        while (member is { State: EncryptionState.Done, Status.ArchiveIsUnread: true }
+            && TimeProvider.System.GetElapsedTime(began) < s_archiveLimit)
+        {
             await Task.Delay(s_interval, invocation.Interrupted);
             member = await AskAsync(member);
         }

@@ -25,7 +25,7 @@ internal static class EncryptionCommands
                 Asks every member of the cluster, and prints its state, its keys, and each problem with its fix.
 
                 Exit code 0: every member is done; 1: one is off, rewriting, failing or unreachable; 3: all are done, but
-                their keys differ, or the archive still has readable data. --write-out=json is for programs.
+                their keys differ, or the archive has readable data or cannot be read. --write-out=json is for programs.
                 """,
             Run = static run => StatusAsync((Invocation)run),
             CheckArguments = NoArguments,
@@ -51,7 +51,7 @@ internal static class EncryptionCommands
             for (int i = 0; i < members.Length; i++)
                 members[i] = await cluster.WaitAsync(members[i]);
         }
-        var report = new EncryptionReport(members);
+        var report = new EncryptionReport(await Task.WhenAll(members.Select(cluster.WaitForArchiveAsync)));
         invocation.Report(() => report.ToText(TimeProvider.System.GetUtcNow()), report.ToJson);
         invocation.End(report.Outcome);
     }

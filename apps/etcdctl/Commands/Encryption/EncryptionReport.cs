@@ -14,7 +14,8 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
     /// <summary>Members with different keys cannot open each other's snapshots and backups.</summary>
     public CommandOutcome Outcome => members.Any(static member => member.State != EncryptionState.Done) ? CommandOutcome.Failed()
         : members.DistinctBy(static member => (member.Status!.KeyName, member.Status.RecoveryKeyName)).Skip(1).Any()
-            || members.Any(static member => member.Status!.ArchiveHasPlainData) ? CommandOutcome.Incomplete()
+            || members.Any(static member => member.Status!.ArchiveHasPlainData || member.Status.ArchiveIsUnread)
+            ? CommandOutcome.Incomplete()
         : CommandOutcome.Done;
 
     public string WarningLines => string.Concat(Warnings.Select(static warning => $"warning: {warning}\n"));

@@ -21,7 +21,8 @@ namespace Etcd.Server.Archiving;
 internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer proposer, ExclusionMarks marks, TimeProvider clock, Logger log)
 {
     private const string Fix =
-        "point its clients at the restored cluster, save its data with `etcdctl snapshot save fenced.db`, and stop its members. "
+        "point its clients at the restored cluster, save its data with `etcdctl snapshot save fenced.db --allow-stale`, "
+        + "and stop its members. "
         + "If the fence is a mistake, stop the restored cluster, and run `etcdctl archive unfence` against this one";
 
     /// <summary>A start waits at most this long for the archive, which must not keep a cluster down.</summary>

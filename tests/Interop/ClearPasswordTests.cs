@@ -43,7 +43,9 @@ public sealed class ClearPasswordTests : IDisposable
 
         cluster.Members.ForEach(static member => AssertLogsIn(member.Ctl));
         cluster.Members[0].Stop();
-        Assert.All(FilesIn(archive), static file => AssertHasNoPassword(Encoding.UTF8.GetBytes(
+        // The notes of the retention have only a name.
+        string[] objects = [.. FilesIn(archive).Where(static file => !file.Contains("/keep-", StringComparison.Ordinal))];
+        Assert.All(objects, static file => AssertHasNoPassword(Encoding.UTF8.GetBytes(
             RealTool.Run("/bin/sh", ["-c", """cat "$0"; tail -n +3 "$0" | zstd -dcfq""", file]).Succeeded().Output)));
         string data = _folder.Combine("restored");
         RealTool.Run(OurProgram.Native("etcdutl"), ["restore", url, "--name", "default", "--data-dir", data]).Succeeded();

@@ -56,7 +56,8 @@ public sealed class MixedVerdictTests
         static string Txn(string success, string failure = "") => $$"""{"success":[{{success}}],"failure":[{{failure}}]}""";
         (string Path, string Body, bool IsAccepted)[] requests =
         [
-            ("kv/txn", Txn($"{DeleteAll},{Put}"), true),
+            ("kv/txn", Txn($"{DeleteAll},{Put}"), false),
+            ("kv/txn", Txn(Put), true),
             ("kv/txn", Txn($"{Read(2)},{Put}", Read(99)), true),
             ("kv/compaction", """{"revision":3}""", true),
             ("kv/txn", Txn($"{Read(2)},{Put}"), false),

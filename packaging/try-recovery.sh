@@ -25,7 +25,7 @@ prepare() {
   local name
   for name in "$@"; do
     boot "$name"
-    cp encryption.key "$name/${key#file:}"
+    install -D -m 600 encryption.key "$name/${key#file:}"
     on "$name" chown etcd "${key#file:}"
   done
 }

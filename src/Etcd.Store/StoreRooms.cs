@@ -24,6 +24,9 @@ public sealed record StoreRooms(
     /// <summary>Their memory, without the history of the v2 store.</summary>
     public long Bytes => Backend.ChecksumBytes + Mvcc.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes;
 
+    /// <summary>At the first start on the files of Go's etcd, the last index of its log; otherwise 0.</summary>
+    public ulong LastIndexOfGo { get; set; }
+
     /// <summary>What the next entry takes back first; null for nothing.</summary>
     internal RepeatedEntries? Repeated { get; set; }
 
@@ -65,7 +68,8 @@ public sealed record StoreRooms(
         }
         FailPoint.Reach(entry.Type == EntryType.Normal ? "beforeApplyOneEntryNormal" : "beforeApplyOneConfChange");
         FailPoint.FailDisk("applyEntryError");
-        AppliedEntry done = machine.Apply(entry, new ApplyContext(inDatabase, now, unixNanoseconds));
+        AppliedEntry done = machine.Apply(
+            entry, new ApplyContext(inDatabase, now, unixNanoseconds) { IsFromGo = entry.Index <= LastIndexOfGo });
         if (inDatabase)
             return done;
         if (done.IsConfChange)

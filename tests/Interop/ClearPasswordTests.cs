@@ -48,7 +48,7 @@ public sealed class ClearPasswordTests : IDisposable
         Assert.All(objects, static file => AssertHasNoPassword(Encoding.UTF8.GetBytes(
             RealTool.Run("/bin/sh", ["-c", """cat "$0"; tail -n +3 "$0" | zstd -dcfq""", file]).Succeeded().Output)));
         string data = _folder.Combine("restored");
-        RealTool.Run(OurProgram.Native("etcdutl"), ["restore", url, "--name", "default", "--data-dir", data]).Succeeded();
+        RealTool.Run(OurProgram.Native("etcdutl"), ["restore", url, "--copy", "--name", "default", "--data-dir", data]).Succeeded();
         using var restored = new EtcdProcess(EtcdProgram.Ours, data);
         restored.Start();
         AssertLogsIn(restored.Ctl);

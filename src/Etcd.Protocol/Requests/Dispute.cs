@@ -50,16 +50,25 @@ public sealed record Dispute(string Id, string Request, IReadOnlyList<Version> A
 
     public static readonly Dispute LearnerUpdate = new("learner-update", "a change of a learner's peer URLs", []);
 
+    public static readonly Dispute V2Directory = new("v2-directory", "a new TTL for a v2 directory", [new(3, 6, 0)])
+    { DiffersFrom = new(3, 5, 0) };
+
+    public static readonly Dispute V2Bytes = new("v2-bytes", "a v2 key, or a prevValue, that is not UTF-8", [new(3, 6, 0)]);
+
     public static IReadOnlyList<Dispute> All { get; } =
     [
         NestedRights, PutRights, RightsUnderAlarm, ReversedRange, OldRootToken, NestedCost, TwoAlarms, FailedRead, PermissionRange,
-        Password, Name, LargeRole, LearnerUpdate,
+        Password, Name, LargeRole, LearnerUpdate, V2Directory, V2Bytes,
     ];
 
     /// <summary>It happens only while authentication is on.</summary>
     public bool NeedsAuthentication { get; private init; }
 
-    public bool Concerns(Version release) => AgreedFrom is not [.., var last] || release < (FindPatch(release) ?? last);
+    /// <summary>Earlier releases agree.</summary>
+    private Version DiffersFrom { get; init; } = new();
+
+    public bool Concerns(Version release) =>
+        release >= DiffersFrom && (AgreedFrom is not [.., var last] || release < (FindPatch(release) ?? last));
 
     /// <summary>Whether it concerns some release of the minor version 3.<paramref name="minor"/>, or of a later one.</summary>
     public bool MayConcernFrom(int minor) =>

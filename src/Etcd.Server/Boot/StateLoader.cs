@@ -70,7 +70,7 @@ internal sealed class StateLoader(
         {
             RestartChecks.CheckLayout(backend);
             var marks = new DamageMarks(files, options);
-            bool mayBeAhead = DatabaseAheadOfLog.IsFromGo(backend, options) && !marks.HasV2Keys;
+            bool isFromGo = DatabaseAheadOfLog.IsFromGo(backend, options), mayBeAhead = isFromGo && !marks.HasV2Keys;
             DefragmentIfWorthwhile(backend);
             StoreRooms rooms = OpenRooms(backend);
             LoadMembers(rooms, start, snapshot?.Data ?? default);
@@ -92,6 +92,7 @@ internal sealed class StateLoader(
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             ulong committed = recovery.HardState.Commit;
             RepeatedEntries.Prepare(rooms, recovery.Entries.TakeWhile(entry => entry.Index <= committed));
+            rooms.LastIndexOfGo = isFromGo && recovery.Entries is [.., var last] ? last.Index : 0;
             MemoryStorage entries = FillStorage(start, recovery);
             return new BootedMember
             {

@@ -15,8 +15,8 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, V2StartIndex startIndex, WayBack wayBack, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer,
-    RequestIdGenerator ids, LoopInbox inbox, ReadBarrier barrier, TimeProvider clock)
+    V2Store store, Cluster cluster, V2StartIndex startIndex, WayBack wayBack, DataMemory memory, ClusterCapabilities capabilities,
+    Proposer proposer, RequestIdGenerator ids, LoopInbox inbox, ReadBarrier barrier, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -40,6 +40,15 @@ internal sealed class V2Calls(
         }
         if (!store.HasUserData && wayBack.Rejection is { } closing)
             throw new EtcdException(closing);
+        if (DisputedV2.FindRejection(request, capabilities) is { } disputed)
+            throw new EtcdException(disputed);
+        if (DisputedV2.NeedsFile(request, cluster.Current.Version, capabilities))
+        {
+            await barrier.WaitAsync(cancellationToken);
+            V2Result found = store.Get(request.Path, recursive: false, clock.UnixNanoseconds());
+            if (found.Event is not { Node.IsDirectory: false })
+                return found.Event is null ? found : throw new EtcdException(DisputedV2.DirectoryUpdate);
+        }
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
         if (await startIndex.FindAsync(cancellationToken) is { } index)

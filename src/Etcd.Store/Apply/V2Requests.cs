@@ -71,6 +71,13 @@ internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
             return store.Create(request.Path, request.Dir, value, inOrder: false, expiry, now);
         if (isCompare)
             return store.CompareAndSwap(request.Path, request.PrevValue, request.PrevIndex, value, expiry, now);
+        if (context.IsFromGo && V2Updates.MayUpdateDirectory(request) && store.Peek(request.Path) is { IsDirectory: true }
+            && MembershipV2.LoadVersion(store)?.Minor == 5)
+        {
+            // The next start cannot tell whose entry this was, so it must not read it.
+            effects = ApplyEffects.SnapshotDue;
+            return default;
+        }
         if (request.HasPrevExist)
             return store.Update(request.Path, value, expiry, now);
         if (MembershipV2.TryParseAttributesPath(request.Path, out ulong memberId))

@@ -83,7 +83,7 @@ internal static class MembershipV2
 
     private static IReadOnlyList<V2NodeView> ChildrenOf(V2Store store, string path) => store.Peek(path)?.Nodes ?? [];
 
-    private static ClusterVersion? LoadVersion(V2Store store)
+    public static ClusterVersion? LoadVersion(V2Store store)
     {
         if (store.Peek(VersionPath)?.Value is not { } text)
             return null;

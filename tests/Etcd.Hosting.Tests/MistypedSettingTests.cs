@@ -49,6 +49,9 @@ public sealed class MistypedSettingTests : IDisposable
     [InlineData("name: a", "ETCD_ARCHIVE_URL", "", "ETCD_ARCHIVE_URL would be ignored because of --config-file; set archive-url in")]
     [InlineData("name: a", "", "--encryption-key=file:k", "--encryption-key would be ignored because of --config-file")]
     [InlineData("", "ETCD_ENCRYPTON_KEY", "", "ETCD_ENCRYPTON_KEY is not a setting; write ETCD_ENCRYPTION_KEY")]
+    [InlineData("data_dir: /var/lib/etcd", "", "", "data_dir is not a setting, so the member would begin without data")]
+    [InlineData("", "ETCD_DATADIR", "", "ETCD_DATADIR is not a setting, so the member would begin without data")]
+    [InlineData("", "ETCD_DATADIR", "--data-dir=given", null)]
     [InlineData("archive-url: file:///a", "ETCD_ARCHIVE_URL", "", null)]
     [InlineData("name: a", "ETCD_DATA_DIR", "--name=b", null)]
     public void Safeguard_ThatWouldBeIgnored_StopsTheStart(string file, string variable, string flag, string? expected)

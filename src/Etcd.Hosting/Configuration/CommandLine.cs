@@ -46,7 +46,7 @@ public static class CommandLine
         {
             refused = EnvironmentSettings.Apply(parsed.Options, environment, notices);
         }
-        refused ??= OptionRules.Check(parsed.Options, notices);
+        refused ??= OptionRules.Check(parsed.Options, notices) ?? Safeguards.FindMissedData(parsed.Options);
         return refused is null ? parsed : parsed with { Failure = refused, ExitCode = RefusedExit };
     }
 

@@ -48,6 +48,7 @@ internal static class ConfigFile
         {
             if (Safeguards.MeantByKey(entry.Key) is { } meant)
                 return Refuse(path, entry.Value, $"{entry.Key} is not a setting; write {meant}, or remove the line");
+            Safeguards.NoteUnknown(entry.Key, options);
             notices.Add(Notice.Warn($"{where} is not a setting and was ignored{NameSuggestion.For(entry.Key, FlagTable.All.Select(static known => known.Name), "")}"));
             return null;
         }

@@ -23,6 +23,7 @@ internal static class EnvironmentSettings
             {
                 if (Safeguards.MeantByVariable(variable) is { } meant)
                     return OptionRules.Refusal($"{variable} is not a setting; write {meant}, or remove it");
+                Safeguards.NoteUnknown(variable, options);
                 // Without its value, which may be a password that is meant for another program.
                 string hint = IsServiceLink(variable, given)
                     ? "; Kubernetes sets it for a Service, and it has no effect"

@@ -40,6 +40,22 @@ internal static class Safeguards
         return null;
     }
 
+    /// <summary>Notes an unknown key or variable that looks like the data directory's.</summary>
+    public static void NoteUnknown(string name, ServerOptions options)
+    {
+        if (IsNear(name, "data-dir") || IsNear(name, "ETCD_DATA_DIR"))
+            options.MisspeltDataDir = name;
+    }
+
+    /// <summary>Go's etcd ignores such a setting too, so a member that has data in the default directory goes on there.</summary>
+    /// <returns>Why the member must not begin without data; null if it may.</returns>
+    public static string? FindMissedData(ServerOptions options) =>
+        options.MisspeltDataDir is { } typed && !options.Explicit.Contains("data-dir") && !Directory.Exists(options.DataDir)
+            ? OptionRules.Refusal(
+                $"{typed} is not a setting, so the member would begin without data in {options.DataDir}; "
+                + "write data-dir in a config file, or ETCD_DATA_DIR")
+            : null;
+
     private static bool IsUsed(Setting setting, string? value) => value is { Length: > 0 } && value != setting.Default;
 
     /// <summary>Hyphens and underscores count as the same letter.</summary>

@@ -116,6 +116,9 @@ public sealed class ServerOptions
     /// <summary>Empty: <c>${name}.etcd</c>.</summary>
     public string DataDir { get => Member.DataDirectory; set => Member.DataDirectory = value; }
 
+    /// <summary>An unknown key or variable that looks like the data directory's.</summary>
+    internal string? MisspeltDataDir { get; set; }
+
     /// <summary>Empty: <c>member/wal</c> in the data directory.</summary>
     public string WalDir { get => Member.WalDirectory; set => Member.WalDirectory = value; }
 

@@ -29,6 +29,9 @@ public sealed class SnapshotFile : IDisposable
     /// <summary>What is known of its length before it is read.</summary>
     public long LeastBytes => IsPlain ? ((IFile)_source!).Length : 0;
 
+    /// <summary>It is in each of a database's first two pages.</summary>
+    private static ReadOnlySpan<byte> DatabaseMagic => [0xED, 0xDA, 0x0C, 0xED];
+
     private Reader Content { get => field ?? _reader; set; }
 
     /// <param name="standardInput">Read if the path is <see cref="Standard"/>.</param>
@@ -87,6 +90,9 @@ public sealed class SnapshotFile : IDisposable
             for (int read; (read = Fill(Content, chunk)) > 0;)
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                // A pipe or a compressed file may be endless.
+                if (checksum.Length == 0 && read == ChunkBytes && !IsPlain && chunk.AsSpan().IndexOf(DatabaseMagic) < 0)
+                    throw new OfflineException($"read {_path}: invalid database", "it is not a snapshot; name another file");
                 take(checksum.Length, chunk.AsSpan(0, read));
                 checksum.Append(chunk.AsSpan(0, read));
             }

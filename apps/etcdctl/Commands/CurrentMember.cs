@@ -20,6 +20,9 @@ internal sealed class CurrentMember(Invocation invocation, ClientSettings settin
     {
         Current,
 
+        /// <summary>Current too, but its snapshot has no v2 keys, and another endpoint's may have.</summary>
+        CurrentWithoutV2,
+
         /// <summary>Its cluster is fenced or has a CORRUPT alarm, so the data is worth a rescue and is not a backup.</summary>
         Suspect,
 
@@ -57,6 +60,8 @@ internal sealed class CurrentMember(Invocation invocation, ClientSettings settin
             ClientSettings ofOne = settings with { Endpoints = [endpoint] };
             found = found with { Client = await ofOne.ConnectAsync(invocation.Terminal, search.Token) };
             await ConfirmAsync(found.Client, endpoint, search.Token);
+            if (settings.Endpoints.Count > 1 && await LeavesV2KeysOutAsync(found.Client, endpoint, search.Token))
+                return found with { State = State.CurrentWithoutV2 };
             await search.CancelAsync();
             return found with { State = State.Current };
         }
@@ -96,6 +101,13 @@ internal sealed class CurrentMember(Invocation invocation, ClientSettings settin
                 throw;
         }
     }
+
+    /// <summary>Go's etcd has v2 keys up to release 3.5.</summary>
+    private static async Task<bool> LeavesV2KeysOutAsync(EtcdClient client, string endpoint, CancellationToken cancellationToken) =>
+        await SideQuestion.AskAsync(
+            async token => Version.TryParse((await client.Maintenance.StatusAsync(endpoint, token)).Version, out Version? release)
+                && release < new Version(3, 6),
+            cancellationToken) == true;
 
     public sealed record Finding(string Endpoint, State State) : IDisposable
     {

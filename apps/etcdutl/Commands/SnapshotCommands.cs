@@ -94,7 +94,8 @@ internal static class SnapshotCommands
     private static V2Store? ApplyLog(Invocation invocation, string copy)
     {
         using ReplayedState? state =
-            LogBeside.Replay(Invocation.Files, invocation.Arguments[0], copy, invocation.Keys, TimeProvider.System, invocation.Interrupted);
+            LogBeside.Replay(
+                Invocation.Files, invocation.Arguments[0], own: null, copy, invocation.Keys, TimeProvider.System, invocation.Interrupted);
         return state?.V2;
     }
 

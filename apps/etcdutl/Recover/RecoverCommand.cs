@@ -1,5 +1,6 @@
 using Etcd.Archive;
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
@@ -210,6 +211,15 @@ internal static class RecoverCommand
                 "no directory here has a log that can be read",
                 "run this on another survivor, or restore a backup. "
                 + "A database alone: etcdutl restore DATA-DIR/member/snap/db --skip-hash-check");
+        }
+        if (!invocation.Flags.IsOn(RestoreFlags.DiscardLater)
+            && survivors.Directories.FirstOrDefault(static each => each.Survivor is null) is { } unread)
+        {
+            string revision = OldDatabase.ReadRevision(Invocation.Files, unread.Database) is { } last ? $"; it has revision {last}" : "";
+            throw new OfflineException(
+                $"nothing was changed: {unread.DataDirectory} may have later writes than the others, and its log cannot be read{revision}",
+                $"to go on without it, add --{RestoreFlags.DiscardLater}. If it is the newest, use its database instead: "
+                + $"etcdutl restore {PosixShell.Quote(unread.Database)} --skip-hash-check --ignore-log");
         }
     }
 

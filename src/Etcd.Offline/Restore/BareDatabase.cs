@@ -21,13 +21,15 @@ public static class BareDatabase
     }
 
     /// <summary>Reads the log beside the file, and changes nothing there.</summary>
+    /// <param name="own">Of the member that is restored. If the file is its database, its log counts, wherever that is.</param>
     /// <param name="copy">A copy of the file, which was made before this call.</param>
     /// <returns>Null if there is no log, or the database is ahead of all of it.</returns>
     /// <exception cref="CorruptException">The log is damaged, or does not continue the database.</exception>
     /// <exception cref="WalException">Files of the log are missing.</exception>
-    public static StoppedMember? ReadLog(IFileSystem files, string path, string copy, Keyring keys)
+    public static StoppedMember? ReadLog(IFileSystem files, string path, MemberFolders? own, string copy, Keyring keys)
     {
-        if (FoldersOf(files, path) is not { } folders || !WriteAheadLog.Exists(files, folders.Wal))
+        bool isOwn = own is not null && files.ResolvePath(own.Database) == files.ResolvePath(path) && WriteAheadLog.Exists(files, own.Wal);
+        if ((isOwn ? own : FoldersOf(files, path)) is not { } folders || !WriteAheadLog.Exists(files, folders.Wal))
             return null;
         var log = StoppedMember.Read(new ReadOnlyFiles(files), folders, keys);
         StoredPosition applied = StoredPosition.Read(files, copy);

@@ -12,14 +12,16 @@ namespace Etcd.Restoring.Job;
 internal static class LogBeside
 {
     /// <param name="source">The database in the member's folder.</param>
+    /// <param name="own">Of the member that is restored, if its settings are known.</param>
     /// <returns>The state after the last entry, which the caller disposes of. Null if there is no log, or it ends too early.</returns>
     /// <exception cref="OfflineException">There is a log, and it cannot be applied.</exception>
     public static ReplayedState? Replay(
-        IFileSystem files, string source, string copy, Keyring keys, TimeProvider clock, CancellationToken cancellationToken)
+        IFileSystem files, string source, MemberFolders? own, string copy, Keyring keys, TimeProvider clock,
+        CancellationToken cancellationToken)
     {
         try
         {
-            return BareDatabase.ReadLog(files, source, copy, keys) is { } log
+            return BareDatabase.ReadLog(files, source, own, copy, keys) is { } log
                 ? new MemberReplay(files, copy, keys, clock)
                     .Run(log.Start.Index, log.Snapshot?.Data ?? default, log.Entries, cancellationToken)
                 : null;

@@ -16,13 +16,15 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
     private IReadOnlyList<Timeline> _timelines = [];
     private StoredContent? _old;
 
+    private MemberFolders Own => MemberFolders.Of(context.Request.DataDirectory, context.Request.WalDirectory);
+
     public async Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
     {
         _file = SnapshotFile.Open(context.Files, source.Path, source.StandardInput);
         if (source.Archive is { } archive && !context.Request.IsCopy)
             await ReadTimelinesAsync(archive, cancellationToken);
         if (context.Request is { ComparesOldData: true, RevivesClients: false })
-            _old = OldDatabase.ReadContent(context.Files, MemberFolders.Of(context.Request.DataDirectory).Database, context.Keys);
+            _old = OldDatabase.ReadContent(context.Files, Own.Database, context.Keys);
         return null;
     }
 
@@ -33,7 +35,8 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
         V2Store? v2 = SnapshotV2Keys.Take(context.Files, draft.Database, context.Keys, source.Path);
         StoredContent content;
         if (!checksum.IsPresent && !source.IgnoresLog
-            && LogBeside.Replay(context.Files, source.Path, draft.Database, context.Keys, context.Clock, cancellationToken) is { } state)
+            && LogBeside.Replay(context.Files, source.Path, Own, draft.Database, context.Keys, context.Clock, cancellationToken)
+                is { } state)
         {
             (v2, replayed) = (state.V2, $" {state.Index}");
             content = draft.Close(state, later: null).Content;

@@ -197,7 +197,7 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
 
         ToolResult result = await RevertAsync("--prefix", "/leased/", "--yes");
 
-        Assert.Equal(0, result.Code);
+        Assert.Equal(3, result.Code);
         Assert.Contains("skip    /leased/ended (its lease e has ended)", result.Output, StringComparison.Ordinal);
         Assert.Equal(RevertFixture.Alive, Assert.Single((await Kv.RangeAsync(KeyRange.Prefix("/leased/"), Token)).Kvs).Lease);
 

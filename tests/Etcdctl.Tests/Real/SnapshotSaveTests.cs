@@ -30,4 +30,18 @@ public sealed class SnapshotSaveTests
         Assert.Equal(0, (await Tool.RunAsync("snapshot", "save", path, "--endpoints", survivor, "--allow-stale")).Code);
         Assert.DoesNotContain("of-the-healthy-member", File.ReadAllText(path), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Save_InAMixedCluster_PrefersTheMemberThatAddsTheV2Keys()
+    {
+        using var cluster = new ProcessCluster([EtcdProgram.Debian(), EtcdProgram.Ours], "--enable-v2");
+        using var folder = new TempDirectory();
+        (string go, string ours) = (cluster.Members[0].Endpoint, cluster.Members[1].Endpoint);
+
+        ToolResult saved = await Tool.RunAsync("snapshot", "save", folder.Combine("backup.db"), "--endpoints", $"{go},{ours}");
+
+        Assert.Equal(0, saved.Code);
+        Assert.Contains(ours, saved.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(go, saved.Error, StringComparison.Ordinal);
+    }
 }

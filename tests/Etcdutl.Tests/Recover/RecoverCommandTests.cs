@@ -191,6 +191,17 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_ASurvivorsLogCannotBeRead_NeedsTheFlag()
+    {
+        (string m1, string m2, _) = Cluster();
+        foreach (string file in Directory.GetFiles(Path.Combine(m2, "member", "wal"), "*.wal"))
+            File.WriteAllText(file, "not a log");
+
+        await AssertRejectedAsync("its log cannot be read; it has revision", "recover", m1, m2, "--yes");
+        (await Tool.RunAsync("recover", m1, m2, "--yes", "--discard-later-writes")).Succeeded();
+    }
+
+    [Fact]
     public void Read_OneBitOfAValueIsFlipped_IsDamagedByItsChecksums()
     {
         string member = Path.Combine(Cluster().M1, "member"), path = Path.Combine(member, "snap", "db");

@@ -118,6 +118,21 @@ public sealed class RestoredServerTests : IDisposable
         (await Tool.RunAsync([.. restore, _folder.Combine("second"), "--ignore-log"])).Succeeded();
     }
 
+    [Fact]
+    public async Task Member_RestoredFromItsOwnDatabase_HasTheWritesOfItsWalDirectory()
+    {
+        string wal = _folder.Combine("log");
+        using EtcdProcess member = EtcdProcess.StartNew(_folder, null, "--backend-batch-interval=1h", "--wal-dir", wal);
+        member.Ctl.Run("put", "only-in-the-log", "1");
+        member.Kill();
+        string data = member.DataDirectory, database = Path.Combine(data, "member/snap/db");
+
+        (await Tool.RunAsync("restore", database, "--skip-hash-check", "--data-dir", data, "--wal-dir", wal)).Succeeded();
+
+        member.Start();
+        Assert.Equal("only-in-the-log\n1\n", member.Ctl.Run("get", "only-in-the-log"));
+    }
+
     [Theory]
     [InlineData(true, "restore")]
     [InlineData(true, "snapshot", "restore")]

@@ -36,6 +36,7 @@ public sealed class StreamTests : IDisposable
     [InlineData("changed", "expected sha256")]
     [InlineData("damaged", "gzip: invalid data")]
     [InlineData("zstd", "zstd -dc")]
+    [InlineData("large", "it is not a snapshot")]
     public async Task BadStream_IsRejected_AndLeavesNothing(string fault, string complaint)
     {
         byte[] plain = File.ReadAllBytes(_plain), compressed = Compress(plain);
@@ -43,6 +44,7 @@ public sealed class StreamTests : IDisposable
         {
             "cut off" => compressed[..(compressed.Length / 2)],
             "empty" => [],
+            "large" => Compress(new byte[4 << 20]),
             "changed" => Compress([.. plain[..^1], (byte)~plain[^1]]),
             "damaged" => [.. compressed[..10], 0xff, .. compressed[11..]],
             _ => [0x28, 0xb5, 0x2f, 0xfd],

@@ -115,7 +115,10 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             await new ArchiveWait(invocation, client).RunAsync("would undo this revert");
         archive.Progress.Print(report.Summary);
         if (report[Outcome.LeaseEnded] > 0 && !_regrants)
+        {
             archive.Progress.Print($"With --{Regrant}, keys whose lease has ended come back, too, for that lease's time to live.");
+            invocation.End(_isApplied ? CommandOutcome.Incomplete() : CommandOutcome.Done);
+        }
         if (!_isApplied && report[Outcome.Reverted] > 0)
             archive.Progress.Print($"Nothing was written. To apply exactly this:\n  {CommandToApply(plan, past.Kv.CurrentRevision, seen)}");
         invocation.Report(json => report.WriteTo(json)

@@ -1,4 +1,5 @@
 using Etcd.Audit.Format;
+using Etcd.Audit.Reading;
 using Etcd.Audit.Writing;
 using Etcd.Foundation.Health;
 using Etcd.TestKit.Disks;
@@ -79,6 +80,25 @@ public sealed class HealthTests : IDisposable
         _bench.Step();
         Assert.InRange(_bench.Verify().Chains[0].LostAtMost, 1000, 1010);
         Assert.Equal(6, Assert.Single(_bench.Verify().Gaps).Number("lastIndex"));
+    }
+
+    [Theory]
+    [InlineData(6, false, 0)]
+    [InlineData(4, false, 1)]
+    [InlineData(6, true, 2)]
+    public void Gap_IsClosedOnlyByALogThatHasItsEntries(ulong otherIndex, bool otherHasGap, int open)
+    {
+        using var other = new Bench { Index = otherIndex };
+        other.Member = other.Member with { CommittedIndex = otherIndex };
+        other.Start();
+        if (otherHasGap)
+            other.Log.Skip(new Gap(GapCause.Snapshot, 2, 3));
+        other.Put("key");
+        other.Step(afterSeconds: 70);
+        _bench.Start().Log.Skip(new Gap(GapCause.Snapshot, 1, 6));
+        _bench.Step(afterSeconds: 10);
+
+        Assert.Equal(open, ChainVerifier.Verify([.. _bench.Files, .. other.Files], [], []).OpenGaps.Count());
     }
 
     [Fact]

@@ -26,7 +26,7 @@ internal static class AuditCommands
         return [.. paths.Select(path => new AuditFile(path, () => Open(path, invocation.Interrupted)))];
     }
 
-    public static string DescribeGap(AuditLine gap) => gap.Text("cause") == "restore"
+    public static string DescribeGap(AuditLine gap) => Verification.IsRestore(gap)
         ? $"{gap.Text("member")} started from a backup at {gap.Text("time")}; no line shows which keys that changed or deleted"
         : $"{gap.Text("member")} has no lines for raft entries {gap.Number("firstIndex")} to {gap.Number("lastIndex")}, "
             + $"which a {gap.Text("cause")} replaced at {gap.Text("time")}; the other members' logs have their deletions";
@@ -36,7 +36,8 @@ internal static class AuditCommands
         char.IsControl(letter) || char.GetUnicodeCategory(letter) == UnicodeCategory.Format ? '?' : letter));
 
     private static string[] PathsOf(string argument) =>
-        Directory.Exists(argument) && Directory.GetFiles(argument) is { Length: > 0 } inside ? [.. inside.Order(StringComparer.Ordinal)]
+        Directory.Exists(argument) && Directory.GetFiles(argument, "*", SearchOption.AllDirectories) is { Length: > 0 } inside
+            ? [.. inside.Order(StringComparer.Ordinal)]
         : File.Exists(argument) ? [argument]
         : throw new AuditException($"there is no file {argument}", "name the members' --audit-log-path and the rotated files beside it");
 

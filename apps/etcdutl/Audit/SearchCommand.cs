@@ -106,8 +106,8 @@ internal static class SearchCommand
             yield return $"{file} has no line";
         foreach (AuditLine kept in verified.Absent.Where(kept => !(kept.Time < since)))
             yield return $"chain {kept.Chain} of {kept.Text("member")} is in none of the files, and was not searched";
-        foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
-            yield return AuditCommands.DescribeGap(gap);
+        foreach (AuditLine gap in verified.OpenGaps.Concat(verified.Gaps.Where(Verification.IsRestore)).Where(gap => !(gap.Time < since)))
+            yield return $"{AuditCommands.DescribeGap(gap)}. --since a later time leaves that out";
         foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))
             yield return $"the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
         if (verified.Problems.Count > 0)

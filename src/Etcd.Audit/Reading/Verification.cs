@@ -37,14 +37,20 @@ public sealed record Verification(IReadOnlyList<ChainReport> Chains, IReadOnlyLi
     public required IReadOnlyList<string> EmptyFiles { get; init; }
 
     /// <summary>Every line is verified, and nothing shows that the members wrote, or should have written, others.</summary>
-    public bool IsComplete => Unverified.Count + Absent.Count + UnusedKeys.Count + EmptyFiles.Count + Gaps.Count == 0
+    public bool IsComplete => Unverified.Count + Absent.Count + UnusedKeys.Count + EmptyFiles.Count == 0 && !OpenGaps.Any()
         && Chains.All(static chain => chain is { FirstSequence: <= 1, Lost: 0, LostAtMost: 0 });
 
     /// <summary>The <c>audit.gap</c> lines of all chains.</summary>
     public required IReadOnlyList<AuditLine> Gaps { get; init; }
 
+    /// <summary>The gaps in raft's entries that no other member's log covers. Every member that joins begins with a gap.</summary>
+    public IEnumerable<AuditLine> OpenGaps => Gaps.Where(gap => !IsRestore(gap) && !Chains.Any(chain => Covers(chain, gap)));
+
     /// <summary>In the order of reading.</summary>
     internal LineRange[] Verified { get; init; } = [];
+
+    /// <summary>Such a line is all that any member can record of a restore.</summary>
+    public static bool IsRestore(AuditLine gap) => gap.Text("cause") == "restore";
 
     /// <summary>Whether hashes lead from this line to a signature of its chain, by a trusted key if any were given.</summary>
     public bool IsVerified(Place place)
@@ -57,4 +63,10 @@ public sealed record Verification(IReadOnlyList<ChainReport> Chains, IReadOnlyLi
         }
         return low < Verified.Length && Verified[low].First.Ordinal <= place.Ordinal;
     }
+
+    private bool Covers(ChainReport chain, AuditLine gap) =>
+        chain.First.Chain != gap.Chain && chain.First.Time <= gap.Time && chain.LastSigned.Text("clusterId") == gap.Text("clusterId")
+        && chain.LastSigned.Number("index") >= gap.Number("lastIndex")
+        && !Gaps.Any(other => other.Chain == chain.First.Chain && other.Text("clusterId") == gap.Text("clusterId") && !IsRestore(other)
+            && other.Number("firstIndex") <= gap.Number("lastIndex") && gap.Number("firstIndex") <= other.Number("lastIndex"));
 }

@@ -32,7 +32,11 @@ public sealed class FenceTests
         await site.FailAsync(As("a", "doctor"), "is fenced and takes no writes");
         await site.FailAsync(As("a", "archive status"), "status   fenced");
         await site.FailAsync(As("app", "archive unfence"), "permission denied");
+        await site.StartAsync("d");
+        await site.FailAsync(As("a", "archive unfence"), "the fence stays", "writes timeline 2");
+        await site.StopAsync("d");
         await site.RunAsync(As("a", "archive unfence"), "no longer fenced");
+        await site.RunAsync("etcdutl archive verify $URL $KEY --timeline 1 && rm -r ${URL#file://}/timeline-0002");
         await site.RestartAsync("a");
         await site.RunAsync(As("app", "put /app/k late"));
         await site.RestartAllAndRestoreAsync("$KEY");

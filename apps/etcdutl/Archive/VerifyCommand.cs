@@ -20,6 +20,7 @@ internal static class VerifyCommand
         CleansUp = true,
     }.With(
         Flag.Bool("skip-replay", value: false, "Only check hashes and the chain; this needs no room on the disk"),
+        Flag.Number("timeline", 0, "Replay the newest moment of this timeline"),
         OpenArchive.PlainFlag(),
         ScratchFolder.Flag("$TMPDIR"));
 
@@ -27,6 +28,7 @@ internal static class VerifyCommand
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl archive verify URL");
         invocation.RequireSimpleOrJson();
+        var newest = new RecoveryTarget { Timeline = (int?)MomentFlags.Positive(invocation.Flags, "timeline", int.MaxValue) };
         using ScratchFolder? scratch = invocation.Flags.IsOn("skip-replay") ? null : new ScratchFolder(invocation);
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
         HashSet<string> damage = [];
@@ -80,7 +82,7 @@ internal static class VerifyCommand
         }
         try
         {
-            RecoveryPlan plan = await archive.PlanAsync(new RecoveryTarget());
+            RecoveryPlan plan = await archive.PlanAsync(newest);
             if (scratch is not null)
             {
                 using ReplayedState state = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
@@ -116,7 +118,9 @@ internal static class VerifyCommand
             yield return $"timeline {lost.Number} had vanished when this one began, and is not here";
         if (check.Plain > 0)
             yield return $"who wrote {Plural.Of(check.Plain, "plain object")}: without encryption, hashes show damage but no forgery";
-        string before = timeline.Spans is [var first, ..] ? $"before {archive.Time.Print(first.From)} or " : "";
+        string before = timeline.Spans is [var first, ..] && first.From.Time <= timeline.Head.Mark.Time
+            ? $"before {archive.Time.Print(first.From)} or "
+            : "";
         yield return $"anything {before}after {archive.Time.Print(timeline.Head.Mark)}: objects removed at either end leave no trace";
     }
 }

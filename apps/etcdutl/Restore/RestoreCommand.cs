@@ -123,10 +123,10 @@ internal static class RestoreCommand
     {
         string IfOn(string name) => flags.IsOn(name) ? $" --{name}" : "";
         string bump = flags.IsChanged(RestoreFlags.Bump) ? $" --{RestoreFlags.Bump} {flags.Number(RestoreFlags.Bump)}" : "";
-        string kind = IfOn(RestoreFlags.Copy) + IfOn(RestoreFlags.DiscardLater);
+        string kind = IfOn(RestoreFlags.NoFence) + IfOn(RestoreFlags.Copy) + IfOn(RestoreFlags.DiscardLater);
         return data.Point is { } point
             ? $" --{RestoreFlags.Point} {point}{IfOn(OpenArchive.AllowPlain)}{kind}"
-            : bump + IfOn(RestoreFlags.SkipHashCheck) + IfOn(RestoreFlags.IgnoreLog) + IfOn(RestoreFlags.NoFence) + kind;
+            : bump + IfOn(RestoreFlags.SkipHashCheck) + IfOn(RestoreFlags.IgnoreLog) + kind;
     }
 
     private static IEnumerable<string> DescribeNextSteps(

@@ -1,4 +1,3 @@
-using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Offline;
 
@@ -10,6 +9,9 @@ internal static class ArchiveActivity
     /// <summary>The longest time between two segments of a running cluster. An idle cluster writes every 10 s.</summary>
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(15);
 
+    /// <summary>A restored cluster writes its first segment 30 s after its start.</summary>
+    private static readonly TimeSpan s_firstSegment = TimeSpan.FromSeconds(40);
+
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(500);
 
     /// <param name="seen">The timelines as they were at the timestamp <paramref name="since"/>.</param>
@@ -18,24 +20,40 @@ internal static class ArchiveActivity
     public static async Task RequireSilenceAsync(
         IReadOnlyList<Timeline> seen, Func<Timeline, bool> isRival, long since, TimeProvider clock, CancellationToken cancellationToken)
     {
-        IObjectStore store = seen[0].Reader.Store;
-        DateTimeOffset last = seen.Max(static each => each.Head.Mark.Time);
-        while (true)
+        TimeSpan silence = clock.GetUtcNow() - seen.Max(static each => each.Head.Mark.Time);
+        // The last mark may be ahead of this machine's clock.
+        TimeSpan elapsed = clock.GetElapsedTime(since), watch = s_longestPause - (silence > elapsed ? silence : elapsed);
+        if (await FindGrowingAsync(seen, isRival, watch, clock, cancellationToken) is { Name: var name })
         {
-            bool hasWaited = clock.GetElapsedTime(since) > s_longestPause || clock.GetUtcNow() - last > s_longestPause;
-            if ((await Timeline.ReadAllAsync(store, cancellationToken)).Where(isRival).FirstOrDefault(HasGrown) is { Name: var name })
-            {
-                throw new OfflineException(
-                    $"the cluster is alive: it still writes to {store.Url} (timeline {name.Number}, cluster {name.ClusterId:x})",
-                    "to replace it, stop all its members, or see docs/recover/replace-a-site.md if you cannot. "
-                    + "To add this machine to it, run `etcdctl member invite NAME` there. "
-                    + "For a drill, add --copy, and use another directory");
-            }
-            if (hasWaited)
-                return;
-            await Task.Delay(s_lookInterval, clock, cancellationToken);
+            throw new OfflineException(
+                $"the cluster is alive: it still writes to {seen[0].Reader.Store.Url} (timeline {name.Number}, cluster {name.ClusterId:x})",
+                "to replace it, stop all its members, or see docs/recover/replace-a-site.md if you cannot. "
+                + "To add this machine to it, run `etcdctl member invite NAME` there. "
+                + "For a drill, add --copy, and use another directory");
+        }
+    }
+
+    /// <summary>Finds the running cluster that has replaced a fenced one.</summary>
+    /// <param name="seen">The timelines as they are now.</param>
+    /// <returns>Its timeline; null if no other cluster writes.</returns>
+    public static Task<Timeline?> FindSuccessorAsync(
+        IReadOnlyList<Timeline> seen, ulong fencedId, TimeProvider clock, CancellationToken cancellationToken) =>
+        FindGrowingAsync(
+            seen, each => each.Name.ClusterId != fencedId,
+            seen[^1].Name.ClusterId == fencedId ? s_firstSegment : s_longestPause, clock, cancellationToken);
+
+    private static async Task<Timeline?> FindGrowingAsync(
+        IReadOnlyList<Timeline> seen, Func<Timeline, bool> isRival, TimeSpan watch, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        for (long began = clock.GetTimestamp(); ; await Task.Delay(s_lookInterval, clock, cancellationToken))
+        {
+            bool hasWaited = clock.GetElapsedTime(began) >= watch;
+            IReadOnlyList<Timeline> present = await Timeline.ReadAllAsync(seen[0].Reader.Store, cancellationToken);
+            Timeline? grown = present.Where(isRival).FirstOrDefault(HasGrown);
+            if (grown is not null || hasWaited)
+                return grown;
         }
 
-        bool HasGrown(Timeline present) => seen.All(before => before.End.Head.Hash != present.End.Head.Hash);
+        bool HasGrown(Timeline now) => seen.All(before => before.End.Head.Hash != now.End.Head.Hash);
     }
 }

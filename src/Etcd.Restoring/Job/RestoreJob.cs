@@ -143,7 +143,11 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         }
         // The restore that printed the point has done all this.
         if (request.Source is ArchiveMoment { Point: not null })
+        {
+            if (request.Fencing != Fencing.None)
+                await RequireOwnFenceAsync(data.Plan!.Timeline, clusterId, cancellationToken);
             return data;
+        }
         if (request.Source is SnapshotSource)
             await CompareSnapshotAsync(data, replaced[^1], clusterId, cancellationToken);
         if (!request.AssumesSilentArchive)
@@ -153,6 +157,18 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         string id = OldClusterFence.NewId(data.FenceOwner ?? clusterId, clock);
         _unwrittenFence = new OldClusterFence(replaced, id, own, keys, _undone.Add);
         return data with { Claim = data.Claim! with { After = Claim.CodeOfFenced(replaced[^1].Name) } };
+    }
+
+    /// <summary>Each restore or recovery replaces the fences. It cannot fence a restored cluster that has no timeline yet.</summary>
+    private static async Task RequireOwnFenceAsync(Timeline restored, ulong clusterId, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Fence> fences = await Fences.FindAsync(restored.Reader.Store, restored.Name.ClusterId, cancellationToken);
+        if (fences is [.., var last] && !fences.Any(fence => OldClusterFence.IsOf(fence, clusterId)))
+        {
+            throw new OfflineException(
+                $"nothing was changed: since that point was printed, another restore or recovery has made a cluster of {last.Successor}",
+                "add this machine to that cluster. If it is given up, stop it, and restore all members again");
+        }
     }
 
     private async Task CompareSnapshotAsync(SourceData data, Timeline newest, ulong clusterId, CancellationToken cancellationToken)
@@ -203,9 +219,12 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
             : null;
         if (later is not null)
         {
+            // The first member's restore has fenced this data.
+            string timeline = request.Source is ArchiveMoment { Point: not null } ? $" --timeline {data.Plan!.Timeline.Name.Number}" : "";
             throw new OfflineException(
                 $"the archive ends at revision {data.Content.Revision}, and this member's {later}",
-                "to keep those later writes, run `etcdutl recover` on this member instead. To lose them, add --discard-later-writes");
+                $"to keep those later writes, run `etcdutl recover{timeline}` on this member instead. "
+                + "To lose them, add --discard-later-writes");
         }
     }
 }

@@ -101,6 +101,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         Assert.Equal(ClusterOf(first), ClusterOf(second));
         Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Url, "--rev", $"{archive.Early - 1}", .. member])));
         Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Tool.Snapshot(_folder, "v35-mixed"), .. member])));
+        await AssertRejectedAsync("since that point was printed", [Url, "--data-dir", Data, "--point", Point().Match(first).Value, .. member]);
         string mistyped = Point().Match(first).Value.Replace("-2000000000-", "-200000000-", StringComparison.Ordinal);
         await AssertRejectedAsync("is not a point of", [Url, "--data-dir", Data, "--point", mistyped, .. member]);
     }

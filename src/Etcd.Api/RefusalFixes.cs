@@ -27,7 +27,8 @@ internal sealed class RefusalFixes(IMember member, ApiOptions options)
         [EtcdError.LeaderTransferTimeout] = static () => "that member is down, slow or far behind; choose another, or see `etcdctl doctor`",
         [EtcdError.DatabaseDamaged] = static () => "call another member, or try again; this member's log says how its repair stands",
         [EtcdError.RecordDamaged] = static () => "the member's log names the damaged keys: put or delete them, then compact",
-        [EtcdError.Fenced] = static () => "use the restored cluster; if the fence is a mistake, stop that one and run `etcdctl archive unfence`",
+        [EtcdError.Fenced] =
+            static () => "use the restored cluster; if the fence is a mistake, stop that one and run `etcdctl archive unfence`",
         [EtcdError.Corrupt] = static () => "members differ in their data; `etcdctl doctor` says what to do",
     };
 

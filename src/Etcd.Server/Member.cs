@@ -226,7 +226,8 @@ public sealed class Member : IMember, IAsyncDisposable
         var v2StartIndex = new V2StartIndex(_rooms.V2, cluster, capabilities, questions, clock);
         var wayBack = new WayBack(booted, files, options, capabilities);
         capabilities.Refreshing += wayBack.Follow;
-        var v2Calls = new V2Calls(_rooms.V2, cluster, v2StartIndex, wayBack, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
+        var v2Calls = new V2Calls(
+            _rooms.V2, cluster, v2StartIndex, wayBack, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(
             new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));

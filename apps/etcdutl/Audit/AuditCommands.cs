@@ -4,6 +4,7 @@ using Etcd.Audit;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli;
+using Etcd.Foundation.Platform;
 
 namespace Etcdutl.Audit;
 
@@ -44,10 +45,9 @@ internal static class AuditCommands
     private static Stream Open(string path, CancellationToken interrupted)
     {
         interrupted.ThrowIfCancellationRequested();
+        if (FileStatus.IsStreamAt(path))
+            throw new AuditException($"{path} is not a regular file", "save the lines in one");
         var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-        if (file.CanSeek)
-            return path.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(file, CompressionMode.Decompress) : file;
-        file.Dispose();
-        throw new AuditException($"{path} is not a regular file", "save the lines in one");
+        return path.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(file, CompressionMode.Decompress) : file;
     }
 }

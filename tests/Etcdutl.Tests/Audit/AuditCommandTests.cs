@@ -66,6 +66,11 @@ public sealed class AuditCommandTests
 
     [Fact]
     [OnlyOn(OsKind.Linux, "Ed25519")]
+    public async Task EndlessDevice_IsRejected() =>
+        Assert.Contains("is not a regular file", (await Tool.RunAsync("audit", "verify", "/dev/zero")).Error, StringComparison.Ordinal);
+
+    [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
     public async Task ChainThatTheEvidenceLacks_AsksForNoFlagThatWasGiven()
     {
         using var archive = new TempDirectory();

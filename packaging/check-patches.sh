@@ -36,7 +36,7 @@ newer_patches() {
 
 # A mirror can list a version that it does not deliver.
 restores() {
-  echo "<Project Sdk='Microsoft.NET.Sdk'><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  echo "<Project Sdk='Microsoft.NET.Sdk'><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
     <ItemGroup><PackageDownload Include='$1' Version='[$2]' /></ItemGroup></Project>" >"$work/probe.csproj"
   dotnet restore "$work/probe.csproj" "-p:RestoreRootConfigDirectory=$PWD" >/dev/null </dev/null
 }

@@ -26,13 +26,13 @@ needed_glibc() { cat "$1"/* | grep -aoE 'GLIBC_2\.[0-9]+' | sort -uV | tail -n 1
 check_runtime() {
   local version named
   named=$(grep -ahoE '\.NET: ilc [0-9.]+' "$1"/* || true; "${emulator[@]}" "$1/etcd" --version || true)
-  for version in $(grep -oP '\.NET(: ilc)? \K[0-9.]+' <<<"$named"); do check_runtime_version "$version"; done
+  for version in $(grep -oP '\.NET(: ilc)? \K[0-9.]+' <<<"$named"); do check_runtime_version "$version" "linux-${arch/amd64/x64}"; done
 }
 
-# check_runtime_version VERSION [RUNTIME]: rejects programs that were built before the pinned patch was raised.
+# check_runtime_version VERSION RUNTIME: rejects programs that were built before the pinned patch was raised.
 check_runtime_version() {
   local pinned
-  pinned=$(sed -En "s/.*<RuntimePatch( Condition=.*'${2:-linux}'\")?>([0-9.]+)<.*/\2/p" "$root/Directory.Packages.props" | tail -n 1)
+  pinned=$(sed -En "s/.*<RuntimePatch( Condition=.*'$2'\")?>([0-9.]+)<.*/\2/p" "$root/Directory.Packages.props" | tail -n 1)
   printf '%s\n' "$pinned" "$1" | sort -CV ||
     fail "the programs contain .NET $1, and packages need the fixes of $pinned: build them again with ./dev package"
 }
@@ -159,7 +159,7 @@ make_tarball() {
 # make_zip PROGRAMS: for Windows or macOS, with the names that Go's etcd has for them.
 make_zip() {
   local pack name program extension=
-  # As in osx-arm64/10.0.12.
+  # As in osx-arm64/11.0.1.
   pack=$(jq -er '.libraries | keys[] | capture("NETCore.App.Runtime.(?<pack>(win|osx)-.*)").pack' "$1/etcd.deps.json")
   check_runtime_version "${pack#*/}" "${pack%/*}"
   name=etcd-$release-$(sed 's/^win/windows/; s/^osx/darwin/; s/x64/amd64/' <<<"${pack%/*}")

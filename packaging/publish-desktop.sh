@@ -9,7 +9,7 @@ fail() { printf '%s\n' "publish-desktop: $*" >&2; exit 1; }
 case $#:${1:-} in
   2:win-*) extension=.exe ;;
   2:osx-*) extension= ;;
-  *) fail "usage: publish-desktop.sh win-x64|win-arm64|osx-x64|osx-arm64 INTO" ;;
+  *) fail "usage: publish-desktop.sh win-x64|osx-x64|osx-arm64 INTO" ;;
 esac
 [ ! -e "$2" ] || fail "$2 exists; remove it, or name a new folder"
 runtime=$1 into=$(mkdir -p "$2" && cd "$2" && pwd)

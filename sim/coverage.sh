@@ -18,7 +18,7 @@ report_coverage() {
 # run_covered PROJECT PROGRAM "ARGUMENTS": on a copy, because the tool rewrites the assemblies.
 run_covered() {
   dotnet build "sim/$1" -c Release --nologo -v quiet || fail "sim/$1 does not build"
-  cp -R "sim/$1/bin/Release/net10.0" "$coverage/$1"
+  cp -R "sim/$1/bin/Release/net11.0" "$coverage/$1"
   DOTNET_ROLL_FORWARD=Major $coverage/tool/coverlet "$coverage/$1" --target "$coverage/$1/$2" --targetargs "$3" \
     --single-hit --skipautoprops --include-test-assembly \
     --include '[Etcd.Raft]*' '--include=[simulator]Etcd.'{Raft,Wal,Store,Server}'.*' --format lcov --output "$coverage/$1.info"

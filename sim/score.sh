@@ -10,7 +10,7 @@ score_round() {
   trap "rm -rf '$copy'" EXIT
   git ls-files -z | tar --null --files-from - -cf - | tar -xf - -C "$copy"
   build_checkers "$copy"
-  cp -r "$copy/sim/Simulator/bin/Release/net10.0" "$copy/sound"
+  cp -r "$copy/sim/Simulator/bin/Release/net11.0" "$copy/sound"
   for patch in "$round"/*.patch; do
     name=$(basename "$patch" .patch)
     if [ $# -gt 2 ] && [[ " ${*:3} " != *" $name "* ]]; then continue; fi
@@ -42,11 +42,11 @@ hunt() {
   local seconds=$3 first=1 line seed used TIMEFORMAT=%U+%S
   if touches_raft "$2"; then
     seconds=$((seconds - $3 / 10))
-    line=$(limited $(($3 / 10)) "$1/sim/RaftChecks/bin/Release/net10.0/RaftChecks" raft --first 1 --minutes 600 | grep -a -m 1 FOUND) || true
+    line=$(limited $(($3 / 10)) "$1/sim/RaftChecks/bin/Release/net11.0/RaftChecks" raft --first 1 --minutes 600 | grep -a -m 1 FOUND) || true
     if [ -n "$line" ]; then echo "by Raft's checker: ${line:0:100}"; return; fi
   fi
   while [ "$seconds" -gt 0 ]; do
-    used=$({ time limited "$seconds" "$1/sim/Simulator/bin/Release/net10.0/simulator" --first $first --minutes 600 \
+    used=$({ time limited "$seconds" "$1/sim/Simulator/bin/Release/net11.0/simulator" --first $first --minutes 600 \
       --first-only --no-shrink >"$1/run.log" 2>&1 || true; } 2>&1 | tail -n 1 | awk -F+ '{ print int($1 + $2) + 1 }')
     seconds=$((seconds - used))
     line=$(grep -a -m 1 '^seed [0-9]* FOUND' "$1/run.log" | tr -d '\0') || return 0

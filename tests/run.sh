@@ -90,7 +90,7 @@ run_chosen() {
   while read -r project filter; do
     if [ "$project" = "$1" ]; then filters+=(-filter "${filter:-/*/*/*/*}$trait"); fi
   done <<<"$selected"
-  ${wrapper[@]+"${wrapper[@]}"} "tests/$1/bin/Release/net10.0/$1" -noLogo -noColor "${filters[@]}" "${@:3}" </dev/null
+  ${wrapper[@]+"${wrapper[@]}"} "tests/$1/bin/Release/net11.0/$1" -noLogo -noColor "${filters[@]}" "${@:3}" </dev/null
 }
 
 has_chosen_system_tests() {

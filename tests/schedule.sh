@@ -59,9 +59,9 @@ run_each() {
 
 run_project() {
   local folder=$results/$1 seconds=1800 status=0 private=(unshare --net) wrapper flags
-  flags=(-longRunning 60 -xml "$folder/results.xml")
+  flags=(-longRunning 60 -result-xml "$folder/results.xml")
   if [ "$tier" = long ]; then seconds=7200; flags+=(-explicit on); fi
-  if is_heavy "$1"; then flags+=(-parallel none); fi
+  if is_heavy "$1"; then flags+=(-parallelMode none); fi
   # shellcheck disable=SC2016
   wrapper=(sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid")
   if command -v timeout >/dev/null; then wrapper+=(timeout --kill-after 10 "$seconds"); fi

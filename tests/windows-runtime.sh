@@ -6,7 +6,7 @@ trap 'rm -rf "$work"' EXIT
 cat >"$work/packs.csproj" <<'END'
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <RuntimeIdentifier>win-x64</RuntimeIdentifier>
     <SelfContained>true</SelfContained>
     <NuGetAudit>false</NuGetAudit>

@@ -6,7 +6,7 @@ source benchmarks/Load/members.sh
 load_before=$(cut -d' ' -f1 </proc/loadavg)
 ours=${OURS:-out/bin/etcd}
 theirs=${THEIRS:-/usr/bin/etcd}
-driver=${DRIVER:-benchmarks/Load/bin/Release/net10.0/Load}
+driver=${DRIVER:-benchmarks/Load/bin/Release/net11.0/Load}
 
 fail() { echo "${0##*/}: $1" >&2; exit 1; }
 

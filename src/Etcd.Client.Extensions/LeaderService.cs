@@ -15,8 +15,6 @@ internal sealed class LeaderService<TWork>(IServiceProvider services, string nam
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // The host of .NET 8 calls this on the thread that starts it, which may be a UI thread.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         TimeSpan pause = TimeSpan.FromSeconds(5);
         LeaderOptions logged = options with { OnRetry = options.OnRetry + (problem => LeaderLog.Retrying(_log, name, problem.Message)) };
         while (!stoppingToken.IsCancellationRequested)

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace Etcd.Cryptography;
 
-/// <summary>A signature algorithm that we take from the system's OpenSSL, because .NET 8 lacks it: Ed25519, or a size of ML-DSA.</summary>
+/// <summary>A signature algorithm that we take from the system's OpenSSL: Ed25519, which .NET lacks, or a size of ML-DSA.</summary>
 /// <remarks>All of them sign the message itself, make a key from a seed of 32 bytes, and have one object identifier, without parameters,
 /// for the key and the signature (RFC 8410, RFC 9881).</remarks>
 public sealed class OpenSslAlgorithm

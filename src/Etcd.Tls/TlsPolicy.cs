@@ -139,7 +139,7 @@ public sealed class TlsPolicy : IDisposable
     /// <exception cref="TlsConfigException">They cannot; it says which file, which field and what to do.</exception>
     public static TlsPolicy Load(
         TlsSettings settings, Logger log, TimeProvider clock, INameLookup? lookup = null, TlsEngine engine = TlsEngine.BestAvailable) =>
-        new(settings, log.For("tls/policy"), clock, lookup ?? new SystemNameLookup(DnsResolver.FromFile()), engine);
+        new(settings, log.For("tls/policy"), clock, lookup ?? new SystemNameLookup(DnsClient.FromFile()), engine);
 
     /// <summary>For a member's client listeners, where Go's etcd insists on a cipher suite that every HTTP/2 client has.</summary>
     /// <exception cref="TlsConfigException">The chosen suites have none.</exception>

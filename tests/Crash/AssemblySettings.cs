@@ -1,2 +1,2 @@
 // One cluster at a time: its hosts are named after the process, and two loads would only make each other slow.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]

@@ -32,7 +32,7 @@ public sealed class BuiltSamples : IAsyncLifetime
     }
 
     internal RunningProgram Start(string sample, params string[] arguments) =>
-        new("dotnet", [_folder.Combine($"samples/{sample}/bin/Debug/net10.0/{sample}.dll"), .. arguments]);
+        new("dotnet", [_folder.Combine($"samples/{sample}/bin/Debug/net11.0/{sample}.dll"), .. arguments]);
 
     /// <summary>Installs a program as a .NET tool, and returns the path of its command.</summary>
     internal async Task<string> InstallToolAsync(string name)

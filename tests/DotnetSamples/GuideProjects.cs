@@ -27,12 +27,10 @@ internal static class GuideProjects
             // An app host has this framework too. Without it, the restore downloads its libraries as packages.
             if (group.Key == "Etcd.Aspire.Hosting")
                 references = references.Append("""<FrameworkReference Include="Microsoft.AspNetCore.App" />""");
-            // C# 12 is what programs for .NET 8 have.
             File.WriteAllText(Path.Combine(path, $"{name}.csproj"), $"""
                 <Project Sdk="{sdk}">
                   <PropertyGroup>
                     <OutputType>{(name == FirstProgram ? "Exe" : "Library")}</OutputType>
-                    <LangVersion>12</LangVersion>
                     <WarningsAsErrors>nullable</WarningsAsErrors>
                     <StaticWebAssetsEnabled>false</StaticWebAssetsEnabled>
                   </PropertyGroup>

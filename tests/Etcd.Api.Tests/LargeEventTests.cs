@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Etcd.Api.Tests.Support;
 using Etcd.Foundation.Memory;

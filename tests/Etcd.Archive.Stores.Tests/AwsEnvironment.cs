@@ -1,7 +1,7 @@
 using Etcd.TestKit;
 
 // Stores read AWS's variables, and those belong to the process.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Xunit.v3.Parallelization(Mode = Xunit.Sdk.ParallelMode.None)]
 
 namespace Etcd.Archive.Stores.Tests;
 

@@ -72,7 +72,7 @@ public sealed class FenceFormatTests
         where T : IHeader<T>
     {
         _archive.Store[s_name] = null;
-        using var objects = new ObjectWriter(_archive.Store);
+        var objects = new ObjectWriter(_archive.Store);
         await objects.CreateAsync(s_name, header, default, key is null ? null : MemoryKeySource.NewKeyring(key).Current, Token);
     }
 

@@ -71,7 +71,7 @@ internal sealed class GoldenArchive
         WholeObject<SegmentHeader> segment = await ArchiveObject.ReadAsync<SegmentHeader>(Store, name, default);
         byte[] buffer = [];
         Store[name] = null;
-        using var writer = new ObjectWriter(Store);
+        var writer = new ObjectWriter(Store);
         await writer.CreateAsync(name, change(segment.Header), segment.Unpack(Encryption.Keyring.None, name, ref buffer), default);
     }
 

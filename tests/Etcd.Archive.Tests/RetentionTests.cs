@@ -14,7 +14,7 @@ public sealed class RetentionTests
         Timeline timeline = (await Timeline.ReadAllAsync(archive.Store, default)).Single();
         (BaseHeader first, BaseHeader second) = (timeline.Bases[0], timeline.Bases[1]);
         (string late, string next) = ($"{second.Name}e", $"{second.Name}f");
-        using var objects = new ObjectWriter(archive.Store);
+        var objects = new ObjectWriter(archive.Store);
         await objects.CreateAsync(GoldenArchive.Names.Proof(7), timeline.LastProof! with { Base = late }, default, default);
 
         Assert.Equal([second.Name, late], await AddAndExpireAsync(first with { Name = late, Mark = second.Mark }));

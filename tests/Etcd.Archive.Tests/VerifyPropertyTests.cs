@@ -77,7 +77,7 @@ public sealed class VerifyPropertyTests
     public async Task Segment_FarBeyondTheOthersOrInALoop_EndsTheCheckWithDamage()
     {
         const long Far = 900_000_000_000;
-        using var writer = new ObjectWriter(_archive.Store);
+        var writer = new ObjectWriter(_archive.Store);
         SegmentHeader head = Assert.Single(await Timeline.ReadAllAsync(_archive.Store, default)).Head;
         await writer.CreateAsync(GoldenArchive.Names.Segment(Far), head with { Sequence = Far }, default, default);
         Assert.Contains(

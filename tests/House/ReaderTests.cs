@@ -16,7 +16,7 @@ public sealed class ReaderTests
             "apps/etcd/Program.cs", "src/Etcd.Api/Health/ConditionMetrics.cs", "src/Etcd.Api/Http/MemoryReport.cs",
             "src/Etcd.Client/Connections/EndpointAddress.cs", "src/Etcd.Foundation/Diagnostics/", "src/Etcd.Foundation/Metrics/",
             "src/Etcd.Foundation/Platform/", "src/Etcd.Hosting/Configuration/DefaultHost.cs", "src/Etcd.Kubernetes/Api/ApiConnection.cs",
-            "src/Etcd.Networking/Dns/DnsResolver.cs", "src/Etcd.Settings/CredentialTool.cs", "src/Etcd.Settings/UnitFiles.cs",
+            "src/Etcd.Networking/Dns/DnsClient.cs", "src/Etcd.Settings/CredentialTool.cs", "src/Etcd.Settings/UnitFiles.cs",
         ],
         ["one of our programs has written it, under a name that no user chooses"] =
         [

@@ -12,8 +12,8 @@ public sealed partial class PackageTests(Packages packages)
         Assert.Contains(".deb: OK", RealTool.Run("/usr/bin/sha256sum", ["-c", "SHA256SUMS"], directory: packages.Output).Succeeded().Output, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("echo Go Version: none, .NET 10.0.15")]
-    [InlineData("# .NET: ilc 10.0.15-servicing")]
+    [InlineData("echo Go Version: none, .NET 10.0.16")]
+    [InlineData("# .NET: ilc 10.0.16-servicing")]
     public void Programs_WithAnOldRuntime_AreRejected(string line)
     {
         using var folder = new TempDirectory();
@@ -23,7 +23,7 @@ public sealed partial class PackageTests(Packages packages)
         ToolResult result = RealTool.Run(Path.Combine(Packages.Sources, "package.sh"), [folder.Path, folder.Combine(".out"), "folder"]);
 
         Assert.Equal(1, result.ExitCode);
-        Assert.Contains("contain .NET 10.0.15", result.Error, StringComparison.Ordinal);
+        Assert.Contains("contain .NET 10.0.16", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class PatchTests : IDisposable
         Publish("Runtime.Pack", "10.0.9");
         File.WriteAllText(_folder.Combine("program.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="Library" Version="1.2.3" />
                 <PackageDownload Include="Runtime.Pack" Version="[10.0.9]" />
@@ -93,7 +93,7 @@ public sealed class PatchTests : IDisposable
     private void Publish(string name, string version)
     {
         using ZipArchive package = ZipFile.Open(_folder.Combine($"feed/{name}.{version}.nupkg"), ZipArchiveMode.Create);
-        package.CreateEntry($"lib/net10.0/{name}.dll");
+        package.CreateEntry($"lib/net11.0/{name}.dll");
         using var spec = new StreamWriter(package.CreateEntry($"{name}.nuspec").Open());
         spec.Write($"<package><metadata><id>{name}</id><version>{version}</version><description>-</description></metadata></package>");
     }

@@ -13,9 +13,9 @@ public sealed class TestRunnerTests
         cp "$0/../dev" . && cp "$0"/../tests/*.sh tests/
         # project NAME FAILURES [COMMAND]
         project() {
-          install -D /dev/stdin tests/$1/bin/Release/net10.0/$1 <<END
+          install -D /dev/stdin tests/$1/bin/Release/net11.0/$1 <<END
         #!/bin/bash
-        until [ "\$1" = -xml ]; do shift; done
+        until [ "\$1" = -result-xml ]; do shift; done
         ${3:-}
         echo '<assembly failed="$2" passed="1"><test type="N.Outer+Inner" method="M" result="Pass">' >\$2
         END

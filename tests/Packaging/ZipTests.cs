@@ -28,7 +28,7 @@ public sealed class ZipTests : IDisposable
     [InlineData("osx-arm64", "", "darwin-arm64")]
     public void Zip_HasExecutablePrograms_AChecksumAndABill(string runtime, string extension, string system)
     {
-        WritePrograms($"{runtime}/10.0.999", extension);
+        WritePrograms($"{runtime}/11.0.999", extension);
 
         Package().Succeeded();
 
@@ -43,13 +43,13 @@ public sealed class ZipTests : IDisposable
         string sum = Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file)));
         Assert.Contains($"{sum}  {Path.GetFileName(file)}\n", File.ReadAllText($"{Output}/SHA256SUMS"), StringComparison.Ordinal);
         string bill = File.ReadAllText($"{file}.cdx.json");
-        Assert.Contains($"pkg:nuget/Microsoft.NETCore.App.Runtime.{runtime}@10.0.999", bill, StringComparison.Ordinal);
+        Assert.Contains($"pkg:nuget/Microsoft.NETCore.App.Runtime.{runtime}@11.0.999", bill, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Zip_WithAnOutdatedRuntime_IsRejected()
     {
-        WritePrograms("osx-x64/10.0.1", "");
+        WritePrograms("osx-arm64/11.0.0", "");
 
         ToolResult result = Package();
 

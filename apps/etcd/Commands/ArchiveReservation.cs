@@ -18,7 +18,7 @@ internal sealed class ArchiveReservation(Timeline newest, Action<string> warn)
     {
         try
         {
-            using var objects = new ObjectWriter(_store);
+            var objects = new ObjectWriter(_store);
             _isCreated = (await objects.CreateAsync(_name, own, payload: default, cancellationToken)).IsCreated;
         }
         catch (ArchiveException failure)

@@ -29,7 +29,7 @@ internal static class SrvDiscovery
         problem = null;
         try
         {
-            return [.. DnsResolver.FromFile().LookupSrv(name).Select(record => $"{scheme}://{record.Target}:{record.Port}")];
+            return [.. DnsClient.FromFile().LookupSrv(name).Select(record => $"{scheme}://{record.Target}:{record.Port}")];
         }
         catch (DnsLookupException failure)
         {

@@ -19,7 +19,7 @@ public static class Fences
         (IObjectStore store, string name) = (timeline.Reader.Store, timeline.Reader.Names.Fence);
         DataKey? key = await OpenLastKeyAsync(timeline, keys, cancellationToken);
         var fence = new Fence(Fence.OwnVersion, timeline.Name, id, successor);
-        using var objects = new ObjectWriter(store);
+        var objects = new ObjectWriter(store);
         if (await TryCreateAsync())
             return;
         await store.DeleteAsync([name], cancellationToken);

@@ -1,10 +1,10 @@
 using System.Globalization;
+using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Etcd.Cryptography;
 using Etcd.Encryption;
 using Etcd.Foundation;
-using ZstdSharp;
 
 namespace Etcd.Archive.Format;
 
@@ -31,17 +31,9 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
             throw new InvalidDataException("the payload is shorter than its stated length");
         if (buffer.Length < PayloadBytes)
             buffer = GC.AllocateUninitializedArray<byte>(PayloadBytes);
-        using var decompressor = new Decompressor();
-        try
-        {
-            if (decompressor.Unwrap(compressed.Span, buffer.AsSpan(0, PayloadBytes)) == PayloadBytes)
-                return buffer.AsMemory(0, PayloadBytes);
-        }
-        catch (ZstdException failure)
-        {
-            throw new InvalidDataException(failure.Message, failure);
-        }
-        throw new InvalidDataException("the payload is shorter than its stated length");
+        return ZstandardDecoder.TryDecompress(compressed.Span, buffer.AsSpan(0, PayloadBytes), out int bytes) && bytes == PayloadBytes
+            ? buffer.AsMemory(0, PayloadBytes)
+            : throw new InvalidDataException("the payload is not a zstd frame of its stated length");
     }
 
     private byte[] Decrypt(Keyring keys, string path, byte[] context)

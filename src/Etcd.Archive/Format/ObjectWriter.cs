@@ -2,17 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Etcd.Encryption;
-using ZstdSharp;
+using Etcd.Foundation;
 
 namespace Etcd.Archive.Format;
 
 /// <summary>Compresses, frames and stores objects, one at a time, in a buffer that it reuses.</summary>
-public sealed class ObjectWriter(IObjectStore store) : IDisposable
+public sealed class ObjectWriter(IObjectStore store)
 {
-    /// <summary>The archive may cost little of a member's processor time.</summary>
-    private const int FastestLevel = 1;
-
-    private readonly Compressor _compressor = new(FastestLevel);
     private byte[] _buffer = [];
 
     /// <summary>Of the objects that were created. Any thread.</summary>
@@ -39,19 +35,17 @@ public sealed class ObjectWriter(IObjectStore store) : IDisposable
         return (new Hashed<T>(header, hash), isCreated);
     }
 
-    public void Dispose() => _compressor.Dispose();
-
     private ReadOnlyMemory<byte> Frame<T>(T header, ReadOnlySpan<byte> payload, DataKey? key, out string hash)
         where T : IHeader<T>
     {
         const int PayloadStart = ArchiveObject.MostHeaderBytes;
         // Encryption moves the bytes to the front, and must not overtake those that it has yet to read.
-        int mostCompressed = Compressor.GetCompressBound(payload.Length);
+        int mostCompressed = Zstd.MostBytesFor(payload.Length);
         int compressedStart = PayloadStart + (key is null ? 0 : (int)EncryptedDocument.LengthOf(key, mostCompressed) - mostCompressed);
         int needed = compressedStart + mostCompressed;
         if (_buffer.Length < needed)
             _buffer = GC.AllocateUninitializedArray<byte>(needed + (needed / 8));
-        int stored = _compressor.Wrap(payload, _buffer.AsSpan(compressedStart));
+        int stored = Zstd.Compress(payload, _buffer.AsSpan(compressedStart));
         string json = JsonSerializer.Serialize(header, T.Json);
         if (key is not null)
             stored = Encrypt(key, json, _buffer.AsMemory(compressedStart, stored), _buffer.AsSpan(PayloadStart));

@@ -35,15 +35,5 @@ public sealed class Transaction
         return this;
     }
 
-    // C# 12, the language of .NET 8, expands only arrays for params.
-    /// <inheritdoc cref="If(ReadOnlySpan{Compare})"/>
-    public Transaction If(params Compare[] conditions) => If(new ReadOnlySpan<Compare>(conditions));
-
-    /// <inheritdoc cref="Then(ReadOnlySpan{RequestOp})"/>
-    public Transaction Then(params RequestOp[] operations) => Then(new ReadOnlySpan<RequestOp>(operations));
-
-    /// <inheritdoc cref="Else(ReadOnlySpan{RequestOp})"/>
-    public Transaction Else(params RequestOp[] operations) => Else(new ReadOnlySpan<RequestOp>(operations));
-
     public Task<TxnResponse> CommitAsync(CancellationToken cancellationToken = default) => _kv.TxnAsync(_request, cancellationToken);
 }

@@ -33,11 +33,7 @@ public static class CertificateFiles
         certificate = null;
         try
         {
-#if NET9_0_OR_GREATER
             certificate = X509CertificateLoader.LoadCertificate(der);
-#else
-            certificate = X509Certificate2.CreateFromPem(PemEncoding.Write("CERTIFICATE", der));
-#endif
             TouchEverything(certificate);
             return true;
         }

@@ -51,11 +51,7 @@ public sealed class TlsKeys : IDisposable
     }
 
     internal static X509Certificate2 Import(byte[] pkcs12, X509KeyStorageFlags place) =>
-#if NET9_0_OR_GREATER
         X509CertificateLoader.LoadPkcs12(pkcs12, password: null, place);
-#else
-        new(pkcs12, (string?)null, place);
-#endif
 
     private static TlsKeys ForThisProcess()
     {

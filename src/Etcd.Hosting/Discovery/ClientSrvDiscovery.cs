@@ -12,7 +12,7 @@ using Etcd.Tls;
 namespace Etcd.Hosting.Discovery;
 
 /// <summary>Finds the client URLs of a cluster in DNS: records of <c>_etcd-client-ssl._tcp.DOMAIN</c> and <c>_etcd-client._tcp.DOMAIN</c>.</summary>
-internal sealed class ClientSrvDiscovery(ClientSrvOptions options, Func<string, IReadOnlyList<SrvRecord>> lookup, Logger log)
+internal sealed class ClientSrvDiscovery(ClientSrvOptions options, Func<string, IReadOnlyList<SrvTarget>> lookup, Logger log)
 {
     private static readonly TimeSpan s_dialLimit = TimeSpan.FromSeconds(5);
 
@@ -111,7 +111,7 @@ internal sealed class ClientSrvDiscovery(ClientSrvOptions options, Func<string, 
 
 /// <summary>A client URL from an SRV record.</summary>
 /// <param name="Scheme"><c>https</c> for records of the <c>-ssl</c> service, else <c>http</c>.</param>
-internal sealed record DiscoveredClientUrl(string Scheme, SrvRecord Record)
+internal sealed record DiscoveredClientUrl(string Scheme, SrvTarget Record)
 {
     public string Url => $"{Scheme}://{Record.Target}:{Record.Port}";
 }

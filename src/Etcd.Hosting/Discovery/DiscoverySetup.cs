@@ -72,7 +72,7 @@ internal static class DiscoverySetup
     }
 
     private static Task<string> FindByDnsAsync(ServerOptions options, bool isMember, Logger log, CancellationToken cancellationToken) =>
-        new SrvDiscovery(options, DnsResolver.FromFile().LookupSrv, log.For("discovery")).FindAsync(isMember, cancellationToken);
+        new SrvDiscovery(options, DnsClient.FromFile().LookupSrv, log.For("discovery")).FindAsync(isMember, cancellationToken);
 
     private static IRegistry Open(DiscoverySettings flags, Logger log)
     {

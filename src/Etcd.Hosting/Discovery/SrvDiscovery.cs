@@ -9,7 +9,7 @@ using Etcd.Server.Boot;
 namespace Etcd.Hosting.Discovery;
 
 /// <summary>Reads the members of a cluster from DNS (<c>--discovery-srv</c>, docs/formats/peer.md#dns-discovery).</summary>
-internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnlyList<SrvRecord>> lookup, Logger log)
+internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnlyList<SrvTarget>> lookup, Logger log)
 {
     private string Domain => options.Discovery.SrvDomain;
 
@@ -46,7 +46,7 @@ internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnly
         int number = 0;
         try
         {
-            foreach (SrvRecord record in await Task.Run(() => lookup(name), cancellationToken))
+            foreach (SrvTarget record in await Task.Run(() => lookup(name), cancellationToken))
             {
                 if (await ResolveAsync(record.Target, record.Port, cancellationToken) is not { } address)
                 {

@@ -26,7 +26,7 @@ public sealed class GatewayServer : IRunningServer
     public static async Task<GatewayServer> StartAsync(GatewayOptions options, Logger log, CancellationToken cancellationToken)
     {
         log = log.For("tcpproxy");
-        var discovery = new ClientSrvDiscovery(options.Discovery, DnsResolver.FromFile().LookupSrv, log);
+        var discovery = new ClientSrvDiscovery(options.Discovery, DnsClient.FromFile().LookupSrv, log);
         IReadOnlyList<DiscoveredClientUrl> discovered = await discovery.FindAsync(cancellationToken);
         GatewayEndpoint[] endpoints = discovered.Count > 0
             ? [.. discovered.Select(static url => new GatewayEndpoint(new HostPort(url.Record.Target, url.Record.Port), url.Record.Priority, url.Record.Weight))]

@@ -65,7 +65,7 @@ public sealed class GrpcProxyServer : IRunningServer
         log = log.For("grpcproxy");
         GrpcProxyRules.Check(settings);
         IPEndPoint address = await GrpcProxyRules.ListenAddressAsync(settings.ListenAddress);
-        IReadOnlyList<DiscoveredClientUrl> discovered = await new ClientSrvDiscovery(settings.Discovery, DnsResolver.FromFile().LookupSrv, log).FindAsync(cancellationToken);
+        IReadOnlyList<DiscoveredClientUrl> discovered = await new ClientSrvDiscovery(settings.Discovery, DnsClient.FromFile().LookupSrv, log).FindAsync(cancellationToken);
         var server = new GrpcProxyServer(settings, discovered.Count > 0 ? [.. discovered.Select(static url => url.Url)] : settings.Endpoints, log);
         try
         {

@@ -55,8 +55,12 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
     {
         if (entry == "*")
             return true;
-        if (entry.Split('/') is [var first, var length])
-            return address is not null && IsInRange(address, first, length);
+        if (entry.Split('/') is [var first, _])
+        {
+            // IPNetwork alone would also take a short form such as 10/8, which Go ignores.
+            return address is not null && HostAddresses.TryParse(first, out _)
+                && IPNetwork.TryParse(entry, out IPNetwork range) && range.Contains(address);
+        }
         int colon = entry.LastIndexOf(':');
         if (colon >= 0 && (entry.IndexOf(':') == colon || entry[colon - 1] == ']'))
         {
@@ -69,16 +73,6 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
         string domain = entry.StartsWith("*.", StringComparison.Ordinal) ? entry[1..] : entry;
         return domain.Length > 0 && (target.IdnHost.Equals(domain, StringComparison.OrdinalIgnoreCase)
             || target.IdnHost.EndsWith(domain[0] == '.' ? domain : "." + domain, StringComparison.OrdinalIgnoreCase));
-    }
-
-    // Not IPNetwork: .NET 8 rejects 10.1.2.3/8, which Go takes.
-    private static bool IsInRange(IPAddress address, string first, string length)
-    {
-        if (!HostAddresses.TryParse(first, out IPAddress? start) || start.AddressFamily != address.AddressFamily)
-            return false;
-        byte[] one = address.GetAddressBytes(), other = start.GetAddressBytes();
-        return int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out int bits) && bits <= one.Length * 8
-            && Enumerable.Range(0, bits).All(bit => ((one[bit / 8] ^ other[bit / 8]) & (0x80 >> (bit % 8))) == 0);
     }
 
     private Uri? Address(string variable) => Read(variable) is { Length: > 0 } text

@@ -58,13 +58,13 @@ internal static class DnsMessage
     }
 
     /// <exception cref="InvalidDataException">Not an answer to that query, cut short, or the server's refusal.</exception>
-    public static List<SrvRecord> ReadSrvAnswers(ReadOnlySpan<byte> message, ushort id)
+    public static List<SrvTarget> ReadSrvAnswers(ReadOnlySpan<byte> message, ushort id)
     {
-        List<SrvRecord> records = [];
+        List<SrvTarget> records = [];
         foreach (int data in FindAnswers(message, id, DnsType.Srv))
         {
             int target = data + 6;
-            records.Add(new SrvRecord(Short(message, data), Short(message, data + 4), ReadName(message, ref target), Short(message, data + 2)));
+            records.Add(new SrvTarget(Short(message, data), Short(message, data + 4), ReadName(message, ref target), Short(message, data + 2)));
         }
         return records;
     }

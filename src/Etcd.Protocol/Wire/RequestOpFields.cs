@@ -40,18 +40,15 @@ public readonly ref struct RequestOpFields
         return new RequestOpFields { Kind = kind, Request = request };
     }
 
-    /// <summary>.NET 8, for which the client is built too, has no <c>Func</c> of a span.</summary>
-    public delegate bool RequestTest(ReadOnlySpan<byte> request);
-
     /// <summary>The first request of a kind that passes a test, in either branch of a valid TxnRequest and at any depth.</summary>
     /// <returns>Empty if there is none.</returns>
-    public static ReadOnlySpan<byte> FindInTxn(ReadOnlySpan<byte> txn, RequestOpKind kind, RequestTest test)
+    public static ReadOnlySpan<byte> FindInTxn(ReadOnlySpan<byte> txn, RequestOpKind kind, Func<ReadOnlySpan<byte>, bool> test)
     {
         TxnRequestFields fields = TxnRequestFields.Parse(txn);
         return FindIn(fields.Success, kind, test) is { IsEmpty: false } found ? found : FindIn(fields.Failure, kind, test);
     }
 
-    private static ReadOnlySpan<byte> FindIn(RepeatedField branch, RequestOpKind kind, RequestTest test)
+    private static ReadOnlySpan<byte> FindIn(RepeatedField branch, RequestOpKind kind, Func<ReadOnlySpan<byte>, bool> test)
     {
         foreach (ReadOnlySpan<byte> encoded in branch)
         {

@@ -255,7 +255,6 @@ internal sealed class Archiver
     {
         await KeepAsync("segments", WriteSegmentsAsync);
         _entries.Dispose();
-        _segments.Dispose();
         written.SetResult();
     }
 

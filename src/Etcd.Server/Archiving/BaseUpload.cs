@@ -36,7 +36,7 @@ internal sealed class BaseUpload(
         if (source.Rooms.Alarms.HasCorrupt)
             throw Rejected("the cluster has a CORRUPT alarm, and this member may be the damaged one", "run `etcdctl doctor`");
         long began = clock.GetTimestamp();
-        using var objects = new ObjectWriter(store);
+        var objects = new ObjectWriter(store);
         if (await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken) is not { } copy)
             return;
         var writer = new BaseWriter(objects, copy.Header, partBytes(), options.Keys.Current);

@@ -215,7 +215,7 @@ internal sealed class ProofRun(
             log.Info("proved the archive", ("revision", proof.Mark.Revision), ("took", TimeSpan.FromMilliseconds(proof.TookMilliseconds)));
         else
             log.Error("the archive failed its proof", ("error", proof.Failure));
-        using var objects = new ObjectWriter(store);
+        var objects = new ObjectWriter(store);
         await objects.CreateAsync(names.Proof(head().Sequence), proof, payload: default, stopping);
     }
 

@@ -14,7 +14,7 @@ namespace Etcd.Server.Archiving;
 /// <param name="segmentBytes">A segment ends with the entry that passes this size.</param>
 internal sealed class SegmentWriter(
     IObjectStore store, ArchiveSource source, ChainFollower chain, PendingMarks marks, UnarchivedEntries entries, Func<int> segmentBytes,
-    FenceWatch fences, Keyring keys, TimeProvider clock, Logger log) : IDisposable
+    FenceWatch fences, Keyring keys, TimeProvider clock, Logger log)
 {
     /// <summary>Between the segments of an idle cluster. They show that nothing was written, and that the timeline is in use.</summary>
     public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
@@ -84,8 +84,6 @@ internal sealed class SegmentWriter(
             throw;
         }
     }
-
-    public void Dispose() => _objects.Dispose();
 
     private async Task LookAsync(bool lists, CancellationToken cancellationToken)
     {

@@ -45,7 +45,7 @@ internal sealed class SetupUpload(IObjectStore store, ArchiveSource source, Desc
             return;
         var header = new SetupHeader(timeline, older.LastOrDefault() + 1, source.AppliedIndex);
         byte[] payload = Describe(key);
-        using var objects = new ObjectWriter(store);
+        var objects = new ObjectWriter(store);
         if (await objects.CreateAsync(names.Setup(header.Number), header, payload, key, cancellationToken) is not (var created, true))
             return;
         (_stored, _checkedAt) = (new Stored(created, payload, key, index), clock.GetTimestamp());

@@ -1,7 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Peers;
-using ZstdSharp;
 
 namespace Etcd.Server.Snapshots;
 
@@ -13,8 +12,6 @@ internal sealed class PartUpload(
     ulong memberId, SnapshotPart whole, Func<Memory<byte>, int> read, Func<bool> isWanted, MemberOptions options, TimeProvider clock,
     Logger log)
 {
-    private const int FastestLevel = 1;
-
     /// <summary>A receiver without room rejects the first part, again and again.</summary>
     private const int MostFirstBytes = 100_000;
 
@@ -28,16 +25,15 @@ internal sealed class PartUpload(
     /// <exception cref="IOException">It has not; says why.</exception>
     public async Task RunAsync(PartPost post, CancellationToken cancellationToken)
     {
-        using var compressor = new Compressor(FastestLevel);
         byte[] sending = new byte[SnapshotPart.RoomFor(_plain.Length)], next = new byte[sending.Length];
-        Task<int> packing = PackAsync(compressor, next);
+        Task<int> packing = PackAsync(next);
         try
         {
             while (await packing is > 0 and var bytes)
             {
                 (sending, next) = (next, sending);
                 SnapshotPart head = _packed;
-                packing = PackAsync(compressor, next);
+                packing = PackAsync(next);
                 await SendAsync(post, sending.AsMemory(0, bytes), head, cancellationToken);
             }
         }
@@ -49,14 +45,14 @@ internal sealed class PartUpload(
     }
 
     /// <returns>Encoded bytes of the next part; 0 after the last.</returns>
-    private Task<int> PackAsync(Compressor compressor, byte[] encoded) => options.Executor.RunBlockingAsync(() =>
+    private Task<int> PackAsync(byte[] encoded) => options.Executor.RunBlockingAsync(() =>
     {
         int wanted = _packed.End == 0 ? Math.Min(_plain.Length, MostFirstBytes) : _plain.Length;
         ReadOnlySpan<byte> plain = _plain.AsSpan(0, read(_plain.AsMemory(0, wanted)));
         if (plain.IsEmpty)
             return 0;
         _packed = _packed with { Offset = _packed.End, Bytes = plain.Length, Crc = Crc32C.Update(_packed.Crc, plain) };
-        return _packed.Encode(plain, compressor, encoded);
+        return _packed.Encode(plain, encoded);
     });
 
     /// <remarks>The database grows while its old state is held. So a part is tried only for as long as it would take to begin

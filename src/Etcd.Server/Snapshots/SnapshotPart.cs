@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
-using ZstdSharp;
+using System.IO.Compression;
+using Etcd.Foundation;
 
 namespace Etcd.Server.Snapshots;
 
@@ -26,7 +27,7 @@ public readonly record struct SnapshotPart(ulong TransferId, ulong Index, long D
     internal bool Follows(in SnapshotPart last) =>
         (TransferId, Index, DatabaseBytes, Offset) == (last.TransferId, last.Index, last.DatabaseBytes, last.End);
 
-    internal static int RoomFor(int bytes) => HeadBytes + Compressor.GetCompressBound(bytes);
+    internal static int RoomFor(int bytes) => HeadBytes + Zstd.MostBytesFor(bytes);
 
     /// <exception cref="IOException">It is not a part.</exception>
     internal static SnapshotPart ReadHead(ReadOnlySpan<byte> encoded)
@@ -44,7 +45,7 @@ public readonly record struct SnapshotPart(ulong TransferId, ulong Index, long D
 
     /// <param name="encoded">Has <see cref="RoomFor"/> the bytes.</param>
     /// <returns>Bytes written.</returns>
-    internal int Encode(ReadOnlySpan<byte> plain, Compressor compressor, Span<byte> encoded)
+    internal int Encode(ReadOnlySpan<byte> plain, Span<byte> encoded)
     {
         BinaryPrimitives.WriteUInt32BigEndian(encoded, Version);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[4..], TransferId);
@@ -53,21 +54,11 @@ public readonly record struct SnapshotPart(ulong TransferId, ulong Index, long D
         BinaryPrimitives.WriteInt64BigEndian(encoded[28..], Offset);
         BinaryPrimitives.WriteInt32BigEndian(encoded[36..], Bytes);
         BinaryPrimitives.WriteUInt32BigEndian(encoded[40..], Crc);
-        return HeadBytes + compressor.Wrap(plain, encoded[HeadBytes..]);
+        return HeadBytes + Zstd.Compress(plain, encoded[HeadBytes..]);
     }
 
     /// <param name="plain">Of <see cref="Bytes"/>.</param>
     /// <returns>False if the part is damaged.</returns>
-    internal static bool TryUnpack(ReadOnlySpan<byte> encoded, Span<byte> plain)
-    {
-        using var decompressor = new Decompressor();
-        try
-        {
-            return decompressor.Unwrap(encoded[HeadBytes..], plain) == plain.Length;
-        }
-        catch (ZstdException)
-        {
-            return false;
-        }
-    }
+    internal static bool TryUnpack(ReadOnlySpan<byte> encoded, Span<byte> plain) =>
+        ZstandardDecoder.TryDecompress(encoded[HeadBytes..], plain, out int bytes) && bytes == plain.Length;
 }

@@ -17,7 +17,7 @@ public interface INameLookup
 
 /// <summary>The machine's resolver.</summary>
 /// <param name="dns">Asked for all names of an address: the system's own call tells one.</param>
-internal sealed class SystemNameLookup(DnsResolver dns) : INameLookup
+internal sealed class SystemNameLookup(DnsClient dns) : INameLookup
 {
     public async Task<IReadOnlyList<string>> NamesAsync(IPAddress address, CancellationToken cancellationToken)
     {

@@ -18,9 +18,9 @@ public class DnsMessageTests
             + "c00c" + "00210001" + "0000003c" + "000b" + "000a0001094b" + "026d31c00f"
             + "c00c" + "00210001" + "0000003c" + "000b" + "00050001094c" + "026d32c00f");
 
-        List<SrvRecord> records = DnsMessage.ReadSrvAnswers(message, 1);
+        List<SrvTarget> records = DnsMessage.ReadSrvAnswers(message, 1);
 
-        Assert.Equal([new SrvRecord(10, 2379, "m1.b", Weight: 1), new SrvRecord(5, 2380, "m2.b", Weight: 1)], records);
+        Assert.Equal([new SrvTarget(10, 2379, "m1.b", Weight: 1), new SrvTarget(5, 2380, "m2.b", Weight: 1)], records);
     }
 
     [Theory]

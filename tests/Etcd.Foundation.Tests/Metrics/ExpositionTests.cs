@@ -84,7 +84,6 @@ public sealed class ExpositionTests
     // Right column: what a real etcd's exposition prints for such values.
     [Theory]
     [InlineData(0, "0")]
-    [InlineData(-0.0, "0")]
     [InlineData(1, "1")]
     [InlineData(-3, "-3")]
     [InlineData(0.001, "0.001")]
@@ -103,6 +102,9 @@ public sealed class ExpositionTests
     [InlineData(double.PositiveInfinity, "+Inf")]
     [InlineData(double.NegativeInfinity, "-Inf")]
     public void Number_Value_ReadsAsInGo(double value, string expected) => Assert.Equal(expected, ExpositionWriter.Number(value));
+
+    [Fact]
+    public void Number_NegativeZero_HasNoSign() => Assert.Equal("0", ExpositionWriter.Number(double.NegativeZero));
 
     [Fact]
     public void Exponential_Bounds_HaveGosText() =>

@@ -60,7 +60,7 @@ public sealed class ArchivedSetupTests : IDisposable
     public async Task PlainOne_InAnEncryptedArchive_IsNotUsed()
     {
         StoredSetup real = (await FindAsync())!;
-        using var objects = new ObjectWriter(_store);
+        var objects = new ObjectWriter(_store);
 
         await objects.CreateAsync(s_names.Setup(5), real.Header with { Number = 5 }, real.Payload, Cancellation);
 

@@ -9,7 +9,6 @@ using Etcd.TestKit.Disks;
 using Etcd.TestKit.Keys;
 using Etcd.Wal.Snapshots;
 using Microsoft.Extensions.Time.Testing;
-using ZstdSharp;
 
 namespace Etcd.Server.Tests.Snapshots;
 
@@ -173,9 +172,8 @@ public sealed class SnapshotReceiverTests : IDisposable
         int end = Math.Min(offset + bytes, s_database.Length);
         var part = new SnapshotPart(
             transferId, Index, databaseBytes ?? s_database.Length, offset, end - offset, Crc32C.Update(0, s_database.AsSpan(0, end)));
-        using var compressor = new Compressor();
         byte[] encoded = new byte[SnapshotPart.RoomFor(bytes)];
-        return encoded[..part.Encode(s_database.AsSpan(offset..end), compressor, encoded)];
+        return encoded[..part.Encode(s_database.AsSpan(offset..end), encoded)];
     }
 
     private Task<SnapshotPart?> SaveAsync(byte[] part) => _receiver.SavePartAsync(part, CancellationToken.None);

@@ -60,7 +60,7 @@ public sealed class RemoteAddressCheckTests : IDisposable
     {
         using var server = new DnsServer(new IPEndPoint(IPAddress.Loopback, 0));
         server.AddNames(IPAddress.Loopback, "node1.rack.test", "m1.etcd.test");
-        var lookup = new SystemNameLookup(new DnsResolver(new ResolverSettings { Servers = [server.EndPoint] }));
+        var lookup = new SystemNameLookup(new DnsClient(new ResolverSettings { Servers = [server.EndPoint] }));
         IReadOnlyList<string> names = await lookup.NamesAsync(IPAddress.Loopback, TestContext.Current.CancellationToken);
         Assert.Contains("localhost", names);
         using X509Certificate2 certificate = _pki.Issue(hosts: ["*.etcd.test"]).Load();

@@ -278,7 +278,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     private static async Task<string> BeginOtherTimelineAsync(string folder)
     {
         using IObjectStore store = ObjectStores.Open("file://" + folder);
-        using var writer = new ObjectWriter(store);
+        var writer = new ObjectWriter(store);
         var mark = new Mark(10, 2_000_000_005, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow);
         await writer.CreateAsync(new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, mark, ""), default, CancellationToken.None);
         return store.Url;

@@ -113,8 +113,8 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         string[] member = ["--initial-cluster", Two, "--name", "a"];
         string first = await RestoreAsync([url, .. member]);
         using (Etcd.Archive.IObjectStore store = Etcd.Archive.Stores.ObjectStores.Open(url))
-        using (var writer = new ObjectWriter(store))
         {
+            var writer = new ObjectWriter(store);
             var mark = new Mark(10, 2_000_000_005, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow);
             await writer.CreateAsync(new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, mark, ""), default, Token);
         }

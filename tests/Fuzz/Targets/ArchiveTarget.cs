@@ -81,7 +81,7 @@ internal sealed class ArchiveTarget : FuzzTarget
     private async Task WriteAsync()
     {
         const int EmptyEntryBytes = 13;
-        using var writer = new ObjectWriter(_store);
+        var writer = new ObjectWriter(_store);
         var names = new ObjectNames(1);
         (Hashed<SegmentHeader> head, _) =
             await writer.CreateAsync(names.Segment(1), SegmentChain.Begin(1, 1, 1, MarkAt(1), ""), default, default);

@@ -1,5 +1,4 @@
 using Etcd.Server.Snapshots;
-using ZstdSharp;
 
 namespace Fuzz.Targets;
 
@@ -24,9 +23,8 @@ internal sealed class SnapshotPartTarget : FuzzTarget
 
     private static byte[] Part(int bytes)
     {
-        using var compressor = new Compressor();
         byte[] plain = [.. Enumerable.Range(0, bytes).Select(static at => (byte)(at * at % 37))];
         byte[] encoded = new byte[SnapshotPart.RoomFor(bytes)];
-        return encoded[..new SnapshotPart(1, 2, 10_000, 100, bytes, Crc: 0).Encode(plain, compressor, encoded)];
+        return encoded[..new SnapshotPart(1, 2, 10_000, 100, bytes, Crc: 0).Encode(plain, encoded)];
     }
 }

@@ -48,7 +48,7 @@ public sealed class PlainDataTests
         cluster.Kill();
         Timeline timeline = cluster.Timeline;
         Hashed<SegmentHeader> head = timeline.End.Head;
-        using var writer = new ObjectWriter(cluster.Bucket.Objects);
+        var writer = new ObjectWriter(cluster.Bucket.Objects);
         CancellationToken token = TestContext.Current.CancellationToken;
         if (kind == "base")
         {

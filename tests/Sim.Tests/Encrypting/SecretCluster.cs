@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Etcd.Encryption;
 using Etcd.Protocol.Kv;
@@ -11,7 +12,6 @@ using Etcd.Store.Auth;
 using Etcd.Store.Mvcc;
 using Etcd.TestKit.Keys;
 using Google.Protobuf;
-using ZstdSharp;
 using Member = Etcd.Server.Member;
 
 namespace Etcd.Simulation.Tests.Encrypting;
@@ -44,9 +44,11 @@ internal sealed class SecretCluster(
     {
         byte[] content = Cluster.Bucket.Objects[name]!;
         int json = content.AsSpan().IndexOf((byte)'\n') + 1, payload = json + content.AsSpan(json).IndexOf((byte)'\n') + 1;
-        using var decompressor = new Decompressor();
-        Span<byte> readable = content.AsSpan().StartsWith("etcd-archive 1"u8) ? decompressor.Unwrap(content.AsSpan(payload)) : content;
-        return readable.IndexOf(Encoding.ASCII.GetBytes(Marker)) >= 0;
+        using Stream readable = content.AsSpan().StartsWith("etcd-archive 1"u8)
+            ? new ZstandardStream(new MemoryStream(content[payload..]), CompressionMode.Decompress)
+            : new MemoryStream(content);
+        using var text = new StreamReader(readable, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
+        return text.ReadToEnd().Contains(Marker, StringComparison.Ordinal);
     });
 
     /// <summary>A key and its value, a user, a role and a v2 key.</summary>

@@ -7,23 +7,23 @@ namespace Etcd.Networking.Dns;
 
 /// <summary>Asks the name servers of the machine for what .NET's resolver does not tell: SRV records, and all names of an address.</summary>
 /// <remarks>Blocks: for a start, a command or a thread that may wait, not for a request.</remarks>
-public sealed class DnsResolver(ResolverSettings settings)
+public sealed class DnsClient(ResolverSettings settings)
 {
     private const int LargestDatagram = 4096;
 
     /// <summary>The resolver of this machine.</summary>
     /// <param name="configuration">In the form of resolv.conf(5). Windows has the settings with its network cards.</param>
-    public static DnsResolver FromFile(string configuration = "/etc/resolv.conf") =>
+    public static DnsClient FromFile(string configuration = "/etc/resolv.conf") =>
         new(ResolverSettings.Read(File.Exists(configuration) ? File.ReadLines(configuration) : WindowsDns.AsResolvConf()));
 
     /// <summary>The SRV records of a name, lowest priority number first. A short name is completed from the search list.</summary>
     /// <exception cref="DnsLookupException">There are none, or no server answered; the text is Go's.</exception>
-    public IReadOnlyList<SrvRecord> LookupSrv(string name)
+    public IReadOnlyList<SrvTarget> LookupSrv(string name)
     {
         string problem = "";
         foreach (string fullName in settings.FullNames(name))
         {
-            List<SrvRecord> records = Ask(name, fullName, DnsType.Srv, DnsMessage.ReadSrvAnswers, out IPEndPoint server);
+            List<SrvTarget> records = Ask(name, fullName, DnsType.Srv, DnsMessage.ReadSrvAnswers, out IPEndPoint server);
             if (records.Count > 0)
                 return [.. records.OrderBy(static record => record.Priority)];
             problem = $"lookup {name} on {server}: no such host";

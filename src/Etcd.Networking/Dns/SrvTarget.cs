@@ -4,4 +4,4 @@ namespace Etcd.Networking.Dns;
 /// <param name="Priority">Lower ones are to be used first.</param>
 /// <param name="Target">Host name without the dot at its end.</param>
 /// <param name="Weight">Share among those of one priority; 0: as good as none while others have some.</param>
-public readonly record struct SrvRecord(ushort Priority, ushort Port, string Target, ushort Weight = 0);
+public readonly record struct SrvTarget(ushort Priority, ushort Port, string Target, ushort Weight = 0);

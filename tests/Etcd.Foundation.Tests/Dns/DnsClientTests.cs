@@ -5,7 +5,7 @@ using Etcd.TestKit;
 namespace Etcd.Foundation.Tests.Dns;
 
 /// <summary>The name servers are the tests' own, on loopback.</summary>
-public sealed class DnsResolverTests
+public sealed class DnsClientTests
 {
     [Theory]
     [InlineData(false)]
@@ -14,8 +14,8 @@ public sealed class DnsResolverTests
     {
         using var server = new DnsServer(new IPEndPoint(IPAddress.Loopback, 0), onlyTcp);
         server.Add("_etcd-server._tcp.example.test", ("m1.example.test", 2380), ("m2.example.test", 2381));
-        DnsResolver resolver = Asking(server.EndPoint);
-        Assert.Equal([new SrvRecord(10, 2380, "m1.example.test"), new SrvRecord(10, 2381, "m2.example.test")], resolver.LookupSrv("_etcd-server._tcp.example.test"));
+        DnsClient resolver = Asking(server.EndPoint);
+        Assert.Equal([new SrvTarget(10, 2380, "m1.example.test"), new SrvTarget(10, 2381, "m2.example.test")], resolver.LookupSrv("_etcd-server._tcp.example.test"));
         Assert.Equal($"lookup other on {server.EndPoint}: no such host", Assert.Throws<DnsLookupException>(() => resolver.LookupSrv("other")).Message);
     }
 
@@ -29,7 +29,7 @@ public sealed class DnsResolverTests
         using var server = new DnsServer(new IPEndPoint(IPAddress.Loopback, 0));
         server.Add("_etcd-server._tcp.etcd.default.svc.cluster.local", ("etcd-0.etcd.default.svc.cluster.local", 2380));
         var settings = ResolverSettings.Read(["search default.svc.cluster.local svc.cluster.local cluster.local", $"options ndots:{dots}"]);
-        var resolver = new DnsResolver(settings with { Servers = [server.EndPoint] });
+        var resolver = new DnsClient(settings with { Servers = [server.EndPoint] });
         Assert.Equal("etcd-0.etcd.default.svc.cluster.local", Assert.Single(resolver.LookupSrv(name)).Target);
         Assert.Throws<DnsLookupException>(() => resolver.LookupSrv(name + "."));
     }
@@ -64,5 +64,5 @@ public sealed class DnsResolverTests
         Assert.Equal(["m."], settings.FullNames("m."));
     }
 
-    private static DnsResolver Asking(params IPEndPoint[] servers) => new(new ResolverSettings { Servers = servers });
+    private static DnsClient Asking(params IPEndPoint[] servers) => new(new ResolverSettings { Servers = servers });
 }

@@ -2,8 +2,10 @@ using System.Runtime.InteropServices;
 using Cfssl;
 using Cfssl.Commands;
 using Etcd.Cli.Text;
+using Etcd.Foundation.Platform;
 using Etcd.Pki.Tools;
 
+CoreDumps.Forbid();
 if (PathBytes.InProcess(args) is { } notText)
 {
     ToolConsole.OfProcess().Error.WriteLine(notText);

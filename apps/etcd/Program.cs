@@ -30,6 +30,7 @@ internal static class Program
 
     private static async Task<int> Main(string[] arguments)
     {
+        CoreDumps.Forbid();
         ProcessEnd.Arm();
         Signals.IgnoreOthers();
         StormCollections.Arm();

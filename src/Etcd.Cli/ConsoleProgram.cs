@@ -12,6 +12,7 @@ public static class ConsoleProgram
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] arguments, Func<IReadOnlyList<string>, Terminal, Interruption, Task<int>> run)
     {
+        CoreDumps.Forbid();
         using var interruption = new Interruption { Signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM] };
         // There, TLS copies private keys into files, which Ctrl-C must not leave behind.
         if (!Os.IsLinux)

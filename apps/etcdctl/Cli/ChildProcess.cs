@@ -54,7 +54,7 @@ internal static class ChildProcess
         start.RedirectStandardOutput = start.RedirectStandardError = !terminal.IsConsole;
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
-        using Process process = Process.Start(start)!;
+        using Process process = CoreDumps.AsInherited(() => Process.Start(start)!);
         Task copying = terminal.IsConsole ? Task.CompletedTask : Task.WhenAll(
             CopyAsync(process.StandardOutput.BaseStream, terminal.Out), CopyAsync(process.StandardError.BaseStream, terminal.Error));
         using (stopping.Register(() => Signals.AskToEnd(process)))
@@ -75,9 +75,9 @@ internal static class ChildProcess
         // As in Programs, only the absolute folders of PATH count.
         IEnumerable<string> paths = command[0].Contains('/') ? [command[0]]
             : terminal.Environment.GetValueOrDefault("PATH", "").Split(':').Where(Path.IsPathRooted).Select(each => $"{each}/{command[0]}");
-        (int id, Task<int> exit) = RawChild.Start(
+        (int id, Task<int> exit) = CoreDumps.AsInherited(() => RawChild.Start(
             paths.Select(GoString.Encode), command.Select(GoString.Encode),
-            variables.UnionBy(terminal.Environment, static each => each.Key).Select(static each => GoString.Encode($"{each.Key}={each.Value}")));
+            variables.UnionBy(terminal.Environment, static each => each.Key).Select(static each => GoString.Encode($"{each.Key}={each.Value}"))));
         using (stopping.Register(() => Signals.AskToEnd(id)))
         {
             if (await EndsBeforeAsync(exit.WaitAsync, stopping, cancellationToken))

@@ -186,6 +186,35 @@ public sealed class GrpcProxyTests : IDisposable
         Assert.Equal("{\"health\":\"true\",\"reason\":\"\"}", await GetAsync(proxy.Endpoint, "/health"));
     }
 
+    /// <summary>The rights change at the member, so the proxy does not see those calls.</summary>
+    [Fact]
+    public async Task Cache_EndsWithTheRightToRead()
+    {
+        using EtcdProcess member = EtcdProcess.StartNew(_folder, EtcdProgram.Ours, "--bcrypt-cost", "4");
+        using FrontProcess proxy = StartProxy(member);
+        string[] commands =
+        [
+            "put a 1", "user add root:r", "user grant-role root root", "user add ann:a", "role add team",
+            "role grant-permission team read a", "user grant-role ann team",
+        ];
+        Array.ForEach(commands, command => member.Ctl.Run(command.Split(' ')));
+        using var asNobody = new EtcdClient(proxy.Endpoint);
+        using var asAnn = new EtcdClient(new EtcdClientOptions { Endpoints = [proxy.Endpoint], Credentials = new EtcdCredentials("ann", "a") });
+        var stale = new RangeRequest { Key = ByteString.CopyFromUtf8("a"), Serializable = true };
+        await asNobody.Kv.RangeAsync(stale, Cancellation);
+        await asNobody.Kv.RangeAsync(stale, Cancellation);
+        Assert.Contains("etcd_grpc_proxy_cache_hits_total 1\n", await GetAsync(proxy.Endpoint, "/proxy/metrics"), StringComparison.Ordinal);
+
+        member.Ctl.Run("auth", "enable");
+        await Wait.UntilAsync(async () =>
+            (await GetAsync(member.Endpoint, "/metrics")).Contains("etcd_debugging_mvcc_watch_stream_total 0\n", StringComparison.Ordinal));
+        await Assert.ThrowsAsync<EtcdClientException>(() => asNobody.Kv.RangeAsync(stale, Cancellation));
+
+        Assert.Single((await asAnn.Kv.RangeAsync(stale, Cancellation)).Kvs);
+        member.Ctl.As("root:r").Run("user", "revoke-role", "ann", "team");
+        await Assert.ThrowsAsync<EtcdClientException>(() => asAnn.Kv.RangeAsync(stale, Cancellation));
+    }
+
     /// <summary>TLS on both sides with client certificates; the proxy's own has no common name, as members demand.</summary>
     [Fact]
     public async Task Tls_OnBothSides_EndsAtTheProxy()

@@ -14,6 +14,7 @@ public sealed class GrpcProxy : ICallGate, IAsyncDisposable
 {
     private readonly Registration? _registration;
     private readonly ProxyPages _pages;
+    private readonly OpenReading _reading;
     private readonly Logger? _callLog;
 
     /// <param name="cluster">Stays the caller's. It has no credentials: calls are made in the name of the proxy's callers.</param>
@@ -23,13 +24,14 @@ public sealed class GrpcProxy : ICallGate, IAsyncDisposable
         KeySpace? keys = options.Namespace.Length > 0 ? new KeySpace(Encoding.UTF8.GetBytes(options.Namespace)) : null;
         var upstream = new Upstream(cluster.Invoker);
         var cache = new RangeCache(registry, clock);
+        _reading = new OpenReading(upstream, keys, clock);
         _callLog = options.LogsCalls ? log : null;
         _pages = new ProxyPages(cluster, members, options.MembersUseTls, registry);
         if (options.ResolverPrefix.Length > 0)
             _registration = new Registration(cluster, keys, options, log);
         Methods = new ServerMethodTable(
         [
-            .. new KvForwarder(upstream, keys, cache, options.OrdersReads ? new RevisionFloor() : null).Methods,
+            .. new KvForwarder(upstream, keys, cache, _reading, options.OrdersReads ? new RevisionFloor() : null).Methods,
             .. new LeaseForwarder(upstream, keys, cache).Methods,
             .. new ClusterForwarder(upstream, _registration, options.AdvertiseClientUrl).Methods,
             .. new SharedWatches(upstream, keys, registry).Methods,
@@ -53,5 +55,9 @@ public sealed class GrpcProxy : ICallGate, IAsyncDisposable
     }
 
     /// <summary>After the listeners have stopped. Takes the proxy off the list of proxies.</summary>
-    public ValueTask DisposeAsync() => _registration?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _reading.Dispose();
+        return _registration?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 }

@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Etcd.Proxy.Calls;
 
 /// <summary>etcdserverpb.KV: to a member and back, unless the cache has the answer. Without <c>--namespace</c> no message is encoded again.</summary>
-internal sealed class KvForwarder(Upstream upstream, KeySpace? keys, RangeCache cache, RevisionFloor? floor)
+internal sealed class KvForwarder(Upstream upstream, KeySpace? keys, RangeCache cache, OpenReading reading, RevisionFloor? floor)
 {
     private const string Service = "etcdserverpb.KV";
     private const int SerializableField = 7;
@@ -25,9 +25,15 @@ internal sealed class KvForwarder(Upstream upstream, KeySpace? keys, RangeCache 
 
     private async ValueTask<GrpcStatus> RangeAsync(ServerCall call)
     {
-        (string fields, KeyInterval range, bool isSerializable) = Checked(call, Identify);
-        string id = $"{Upstream.IdentityOf(call)}\0{fields}";
-        if (isSerializable && floor is null && cache.TryGet(id, out ReadOnlyMemory<byte> answer))
+        (string id, KeyInterval range, bool isSerializable) = Checked(call, Identify);
+        // Only a member knows whether a token is still valid.
+        if (Upstream.IdentityOf(call).Length > 0)
+        {
+            Upstream.Answer(call, await AskRangeAsync(call, isSerializable));
+            return GrpcStatus.Ok;
+        }
+        if (isSerializable && floor is null && await reading.IsAllowedAsync(call.CancellationToken)
+            && cache.TryGet(id, out ReadOnlyMemory<byte> answer))
         {
             Upstream.Answer(call, answer);
             return GrpcStatus.Ok;
@@ -139,7 +145,7 @@ internal sealed class KvForwarder(Upstream upstream, KeySpace? keys, RangeCache 
         }
     }
 
-    /// <summary>What makes two ranges of one caller the same: every field but <c>serializable</c>. An answer to a caller that wanted the latest
+    /// <summary>What makes two ranges the same: every field but <c>serializable</c>. An answer to a caller that wanted the latest
     /// is good for one that does not.</summary>
     private static RangeIdentity Identify(ReadOnlySpan<byte> message)
     {

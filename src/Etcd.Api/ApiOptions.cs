@@ -32,11 +32,15 @@ public sealed record ApiOptions
     /// <summary>Gets the log lines of the API.</summary>
     public Logger Log { get; init; } = Logger.None;
 
-    /// <summary><c>--host-whitelist</c>: names a clear-text HTTP request may use for this server; <c>*</c> for any.</summary>
-    public IReadOnlyCollection<string> HostWhitelist { get; set; } = ["*"];
+    /// <summary><c>--host-whitelist</c>: names a clear-text HTTP request may use for this server; <c>*</c> for any. If it is empty, only
+    /// browsers are limited, to addresses and <see cref="OwnHostNames"/>.</summary>
+    public IReadOnlyCollection<string> HostWhitelist { get; set; } = [];
 
-    /// <summary><c>--cors</c>: origins that browsers may come from; <c>*</c> for any.</summary>
-    public IReadOnlyCollection<string> CorsOrigins { get; set; } = ["*"];
+    /// <summary>The host names in the member's client URLs.</summary>
+    public IReadOnlyCollection<string> OwnHostNames { get; init; } = [];
+
+    /// <summary><c>--cors</c>: other origins that browsers may come from; <c>*</c> for any.</summary>
+    public IReadOnlyCollection<string> CorsOrigins { get; set; } = [];
 
     /// <summary><c>--enable-v2</c>.</summary>
     public bool EnableV2 { get; set; } = true;

@@ -69,7 +69,7 @@ public sealed class EtcdApi : IDisposable
         Gate = gate;
         Records.Know(Routes);
         Methods = new ServerMethodTable(Routes.Select(route => route.Through(pipeline)));
-        var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
+        var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins, options.OwnHostNames);
         var v2Metrics = new V2Metrics(registry, member);
         _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, pipeline, callers, v2Metrics, clock) : null;
         _openKeys = options is { EnableV2: true, IsV2Explicit: true } ? new OpenKeysWarning(member, options.Log) : null;

@@ -227,6 +227,7 @@ internal sealed class ServerPorts(
         {
             Log = log.For("api"),
             Inviter = inviter,
+            OwnHostNames = options.OwnHostNames,
             IsV2Explicit = options.Explicit.Contains("enable-v2"),
             Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
             Certificates = certificates?.Services,

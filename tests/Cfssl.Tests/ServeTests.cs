@@ -185,6 +185,22 @@ public sealed class ServeTests : IDisposable
         Assert.Contains("authentication required", refused.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Origin", "https://news.example", 403)]
+    [InlineData("Host", "news.example", 403)]
+    [InlineData("Host", "localhost", 200)]
+    public async Task Sign_ForAPageOfAnotherSite_IsRejected(string header, string value, int status)
+    {
+        using RunningServer ours = StartServer(OurTool.PathOf("cfssl"));
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{ours.Address}/api/v1/cfssl/sign")
+        {
+            Content = new StringContent(Json("certificate_request", File.ReadAllText(_folder.Combine("leaf.csr")))),
+            Headers = { { "Accept-Language", "en" }, { header, value } },
+        };
+        using HttpResponseMessage response = await _http.SendAsync(request, TestContext.Current.CancellationToken);
+        Assert.Equal(status, (int)response.StatusCode);
+    }
+
     private RunningServer StartServer(string program) => RunningServer.Start(
         program,
         "serve",

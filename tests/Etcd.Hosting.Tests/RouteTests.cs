@@ -192,7 +192,7 @@ public sealed partial class RouteTests : IDisposable
     [InlineData("root", "Origin", "denied")]
     public async Task V2_ByCertificate_AdmitsRootInItsOwnName(string name, string? header, string outcome)
     {
-        await using EtcdServer server = await StartAsync();
+        await using EtcdServer server = await StartAsync("--cors=*");
         using HttpClient http = NewClient(name);
         await EnableAuthenticationAsync(http);
         if (header is not null)

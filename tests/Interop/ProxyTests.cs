@@ -43,6 +43,22 @@ public sealed class ProxyTests : IDisposable
         Assert.Contains("httpproxy: unable to get response from", await none.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Origin", "https://admin.example", HttpStatusCode.OK)]
+    [InlineData("Origin", "https://news.example", HttpStatusCode.Forbidden)]
+    [InlineData("Host", "news.example", HttpStatusCode.MisdirectedRequest)]
+    public async Task OurProxy_JudgesWebPages_ByItsOwnFlag(string header, string value, HttpStatusCode status)
+    {
+        using var cluster = new ProcessCluster([EtcdProgram.Ours]);
+        using EtcdProcess proxy = StartProxy(EtcdProgram.Ours, "on", PeerUrls(cluster), "--cors=https://admin.example");
+        using HttpClient client = NewClient($"http://{proxy.Endpoint}");
+        await WaitForAsync(client, "/v2/keys/");
+        client.DefaultRequestHeaders.Add("Accept-Language", "en");
+        client.DefaultRequestHeaders.Add(header, value);
+        using HttpResponseMessage response = await client.GetAsync("/v2/keys/", Cancellation);
+        Assert.Equal(status, response.StatusCode);
+    }
+
     /// <summary>The documents' set-up: a server certificate for clients, a peer certificate towards the members, which demand one.</summary>
     [Theory]
     [InlineData(true)]
@@ -106,9 +122,10 @@ public sealed class ProxyTests : IDisposable
         _folder.Dispose();
     }
 
-    private EtcdProcess StartProxy(string program, string mode, string initialCluster)
+    private EtcdProcess StartProxy(string program, string mode, string initialCluster, params string[] flags)
     {
-        var proxy = new EtcdProcess(program, _folder.Combine(Guid.NewGuid().ToString("N")), "p", "--proxy", mode, "--initial-cluster", initialCluster);
+        var proxy = new EtcdProcess(
+            program, _folder.Combine(Guid.NewGuid().ToString("N")), "p", ["--proxy", mode, "--initial-cluster", initialCluster, .. flags]);
         proxy.Start();
         return proxy;
     }

@@ -31,7 +31,8 @@ public sealed class SettingsTests
     [Fact]
     public void ApiSettings_AreDrawnOrExcused() => AssertConstantOnly<ApiOptions>(
         [.. Enumerable.Range(0, 100).Select(static seed => DrawnSettings.ForApi(new SimRandom((ulong)seed)))],
-        ("HTTP is not simulated", "HostWhitelist CorsOrigins EnableV2 IsV2Explicit EnableGateway EnableProfiles HttpUrls ElectionTimeout"),
+        ("HTTP is not simulated", "HostWhitelist OwnHostNames CorsOrigins EnableV2 IsV2Explicit EnableGateway EnableProfiles HttpUrls "
+            + "ElectionTimeout"),
         ("ManagedCluster calls these below the API", "Inviter Certificates WhyCertificateEnded"),
         ("they change only messages", "SlowRead Log CommandLine AddHostFacts Forecast"));
 

@@ -7,6 +7,7 @@ using Cfssl.Signing;
 using Cfssl.Store;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Networking;
 using Etcd.Pki.Bundles;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -62,8 +63,21 @@ internal sealed class ServeCommand : ICfsslCommand
         string greeting = isMutual ? "Now listening with mutual TLS on https://" : isHttps ? "Now listening on https://" : "Now listening on ";
         var listener = new WebListener(options.Address, options.Port, isHttps ? CreateHttps(options) : null);
         RequestDelegate handler = isMutual && options.MutualTlsCommonName.Length > 0 ? OnlyNames(context, server.HandleAsync) : server.HandleAsync;
-        await listener.RunAsync(handler, address => context.Log.Info(greeting + address), context.Cancellation);
+        await listener.RunAsync(WithoutWebPages(handler, options.Address), address => context.Log.Info(greeting + address), context.Cancellation);
     }
+
+    /// <summary>Whoever reaches this server gets certificates, and a browser lends its place in the network to any page.</summary>
+    private static RequestDelegate WithoutWebPages(RequestDelegate next, string ownName) => http =>
+    {
+        var browser = new BrowserRequest(name => http.Request.Headers[name]);
+        bool isRebound = browser.IsFromBrowser && !http.Request.IsHttps
+            && BrowserRequest.IsForeignName(new HostString(http.Request.Headers.Host.ToString()).Host, [ownName]);
+        if (!browser.IsFromOtherSite && !isRebound)
+            return next(http);
+        http.Response.StatusCode = StatusCodes.Status403Forbidden;
+        return http.Response.WriteAsync(
+            "Pages of other sites are rejected. In a browser, use TLS, an IP address, or the name in -address.\n", http.RequestAborted);
+    };
 
     private static T? Try<T>(CommandContext context, string failure, Func<T> create)
         where T : class

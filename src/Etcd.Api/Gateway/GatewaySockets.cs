@@ -28,14 +28,11 @@ internal sealed class GatewaySockets
     private readonly WebSocketMiddleware _handshake;
 
     /// <param name="answer">Answers a posted request. It also gets the request that the client has really sent.</param>
-    /// <param name="origins">Origins that a browser may come from; empty for all. Headers cannot keep a page from reading a WebSocket.</param>
-    public GatewaySockets(Func<HttpContext, HttpRequest, Task> answer, IReadOnlyCollection<string> origins)
+    public GatewaySockets(Func<HttpContext, HttpRequest, Task> answer)
     {
         _answer = answer;
         // Compat: Go's etcd sends no frame but responses, unless the client asks for it.
         var options = new WebSocketOptions { KeepAliveInterval = TimeSpan.Zero };
-        foreach (string origin in origins)
-            options.AllowedOrigins.Add(origin);
         _handshake = new WebSocketMiddleware(ServeAsync, Options.Create(options), NullLoggerFactory.Instance);
     }
 

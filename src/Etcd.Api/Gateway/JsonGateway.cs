@@ -44,7 +44,7 @@ public sealed class JsonGateway
         _maxJsonBytes = (int)Math.Min(Math.Max(options.WatchFragmentBytes * 4 / 3, options.MaxRequestBytes * 3L / 2), Array.MaxLength);
         // Protobuf's descriptors take megabytes to build, and most members never get a call of the gateway.
         _routes = new(() => GatewayRoutes.Bind(methods), LazyThreadSafetyMode.PublicationOnly);
-        _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
+        _sockets = new GatewaySockets(HandleAsync);
     }
 
     /// <summary>Streaming calls now open.</summary>

@@ -1,15 +1,18 @@
 using System.Globalization;
 using System.Text;
 using Etcd.Http;
+using Etcd.Networking;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Api.Http;
 
 /// <summary>Which hosts a request may name (<c>--host-whitelist</c>) and which origins a browser may come from
-/// (<c>--cors</c>); docs/formats/peer.md#browsers.</summary>
-/// <param name="hosts">Host names without port; <c>*</c> allows all. Only asked on clear-text connections.</param>
-/// <param name="origins">Origins; <c>*</c> allows all.</param>
-public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> origins)
+/// (<c>--cors</c>); docs/secure/security.md#web-pages.</summary>
+/// <param name="hosts">Host names without port; <c>*</c> allows all. Only asked on clear-text connections. If it is empty, a browser may
+/// name only an address or one of <paramref name="ownNames"/>.</param>
+/// <param name="origins">Origins besides the server's own; <c>*</c> allows all.</param>
+/// <param name="ownNames">The host names in the server's URLs.</param>
+public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> origins, IReadOnlyCollection<string> ownNames)
 {
     private const string Any = "*";
 
@@ -24,36 +27,48 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
     private readonly HashSet<string> _hosts = new(hosts.SelectMany(Spellings), StringComparer.Ordinal);
     private readonly HashSet<string> _origins = new(origins, StringComparer.Ordinal);
 
-    /// <summary>Headers that every answer gets; null if that depends on the request, or not every request is answered.</summary>
-    internal IReadOnlyList<(string Name, string Value)>? CommonHeaders => IsAnyHostAllowed && IsAnyOriginAllowed ? s_openHeaders : null;
+    /// <summary>Headers of every response to a caller that is not a browser; null if they depend on the request, or if some of those
+    /// requests are rejected.</summary>
+    internal IReadOnlyList<(string Name, string Value)>? CommonHeaders => IsAnyHostAllowed && !NamesSomeOrigins ? s_openHeaders : null;
 
     private bool IsAnyHostAllowed => _hosts.Count == 0 || _hosts.Contains(Any);
 
-    internal bool IsAnyOriginAllowed => _origins.Count == 0 || _origins.Contains(Any);
+    private bool NamesSomeOrigins => _origins.Count > 0 && !_origins.Contains(Any);
 
-    /// <summary>Whether <c>--cors</c> lists this very origin.</summary>
-    internal bool Names(string origin) => _origins.Contains(origin);
+    /// <summary>Whether <c>--cors</c> allows the page that has sent this request.</summary>
+    public bool Invites(HttpContext context) => _origins.Contains(Any) || _origins.Contains(context.Request.Headers.Origin.ToString());
 
-    /// <summary>Answers requests for unknown hosts, and preflight requests.</summary>
+    /// <summary>Responds to requests for unknown hosts, to those of other sites, and to preflight requests.</summary>
     /// <returns>False to go on.</returns>
     public bool TryHandle(HttpContext context, out Task answering)
     {
-        if (!IsHostAllowed(context))
+        var browser = new BrowserRequest(name => context.Request.Headers[name]);
+        bool isUninvitedPage = browser.IsFromBrowser && !Invites(context);
+        if (!IsHostAllowed(context, isUninvitedPage))
         {
             answering = RefuseHostAsync(context);
             return true;
         }
-        AddCorsHeaders(context);
+        if (isUninvitedPage && browser.IsFromOtherSite)
+        {
+            answering = PlainReply.ErrorAsync(
+                context, StatusCodes.Status403Forbidden, "This etcd rejects requests from a page of another origin, unless --cors names it.");
+            return true;
+        }
+        // Compat: by default, other callers get Go's headers. A browser does not, because it may keep the response for another page.
+        if (!isUninvitedPage && (browser.IsFromBrowser || !NamesSomeOrigins))
+            AddCorsHeaders(context);
         // Answered with status 200 and nothing else.
         answering = Task.CompletedTask;
         return HttpMethods.IsOptions(context.Request.Method);
     }
 
-    private bool IsHostAllowed(HttpContext context) =>
-        IsAnyHostAllowed
-        || context.Features.Get<ClientConnection>() is { IsSecure: true }
-        || _hosts.Contains(HostOf(context))
-        || _hosts.Contains(HostOf(context).Trim('[', ']')); // Go lists an IPv6 address without its brackets.
+    private bool IsHostAllowed(HttpContext context, bool isUninvitedPage) =>
+        context.Features.Get<ClientConnection>() is { IsSecure: true } || context.Request.IsHttps
+        || (_hosts.Count == 0 ? !isUninvitedPage || !BrowserRequest.IsForeignName(HostOf(context), ownNames) : IsListed(HostOf(context)));
+
+    // Go lists an IPv6 address without its brackets.
+    private bool IsListed(string host) => _hosts.Contains(Any) || _hosts.Contains(host) || _hosts.Contains(host.Trim('[', ']'));
 
     /// <summary>Clients send an international name as Punycode.</summary>
     private static string[] Spellings(string host)
@@ -94,11 +109,9 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
 
     private void AddCorsHeaders(HttpContext context)
     {
-        string origin = IsAnyOriginAllowed ? Any : context.Request.Headers.Origin.ToString();
-        if (origin != Any && !_origins.Contains(origin))
-            return;
         foreach ((string name, string value) in s_openHeaders)
             context.Response.Headers[name] = value;
-        context.Response.Headers.AccessControlAllowOrigin = origin;
+        if (NamesSomeOrigins)
+            context.Response.Headers.AccessControlAllowOrigin = context.Request.Headers.Origin;
     }
 }

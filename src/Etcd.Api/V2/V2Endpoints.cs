@@ -16,11 +16,7 @@ internal sealed class V2Endpoints : IDisposable
 {
     private const string Keys = "/v2/keys", Members = "/v2/members", Machines = "/v2/machines", Stats = "/v2/stats", Auth = "/v2/auth";
 
-    private static readonly EtcdError s_badOrigin = new(StatusCode.PermissionDenied, "origin not allowed; name it in --cors, or set --enable-v2");
-
     private readonly IMember _member;
-    private readonly AccessPolicy _access;
-    private readonly ApiOptions _options;
     private readonly V2Callers _callers;
     private readonly KeyWatches _watches;
     private readonly RequestPipeline _pipeline;
@@ -29,7 +25,7 @@ internal sealed class V2Endpoints : IDisposable
     public V2Endpoints(
         IMember member, ApiOptions options, AccessPolicy access, RequestPipeline pipeline, Callers v3Callers, V2Metrics metrics, TimeProvider clock)
     {
-        (_member, _options, _access, _pipeline) = (member, options, access, pipeline);
+        (_member, _pipeline) = (member, pipeline);
         var reply = new V2Reply(member);
         var calls = new KeyCalls(member, metrics, clock);
         var documents = new AuthDocuments(member, clock);
@@ -111,8 +107,6 @@ internal sealed class V2Endpoints : IDisposable
     {
         if (status == EtcdError.NotReady)
             call.Context.Abort(); // Clients of the v2 API go to the next member when a connection breaks, not when a response is an error.
-        else if (status == s_badOrigin)
-            V2Reply.WriteMessage(call.Context, StatusCodes.Status403Forbidden, status.Message);
         else if (status == EtcdError.AuditUnavailable)
             V2Reply.WriteError(call.Context, KeyCalls.Unaudited);
         else if (status != EtcdError.PermissionDenied)
@@ -142,14 +136,7 @@ internal sealed class V2Endpoints : IDisposable
 
         async ValueTask<EtcdError?> CheckAsync(HttpContext context) =>
             !_member.IsReady ? EtcdError.NotReady
-            : !IsOriginAllowed(context.Request) ? s_badOrigin
             : await _callers.PassesV3Async(context, right(context.Request.Method == "GET", RestOf(context))) ? null
             : EtcdError.PermissionDenied;
     }
-
-    /// <summary>Browsers post forms to any site without asking it first. Unless the operator asked for the v2 API, it lets in no web page
-    /// that could not use the JSON gateway either.</summary>
-    private bool IsOriginAllowed(HttpRequest request) =>
-        _options.IsV2Explicit || request.Headers.Origin.Count == 0 || _access.Names(request.Headers.Origin.ToString())
-        || (_options.EnableGateway && _access.IsAnyOriginAllowed);
 }

@@ -176,6 +176,10 @@ public sealed class ServerOptions
     /// <summary>Further names for the certificates that are issued with <see cref="CaDir"/>.</summary>
     internal IReadOnlyList<string> OtherNames { get; set; } = [];
 
+    /// <summary>The names under which the operator offers this server to clients.</summary>
+    internal IReadOnlyCollection<string> OwnHostNames =>
+        [.. AdvertiseClientUrls.Concat(ListenClientUrls).Select(static url => url.IdnHost), .. OtherNames];
+
     /// <summary>Of the certificates that are issued with <see cref="CaDir"/>.</summary>
     internal TimeSpan CertificateLifetime { get; set; } = Enrollment.Authority.CertificateIssuer.DefaultLifetime;
 
@@ -279,9 +283,9 @@ public sealed class ServerOptions
     /// <summary>Empty: no limit.</summary>
     public string TlsMaxVersion { get => ClientTls.Settings.MaxVersion; set => ClientTls.Settings.MaxVersion = PeerTls.Settings.MaxVersion = value; }
 
-    public IReadOnlySet<string> Cors { get; set => Api.CorsOrigins = field = value; } = new HashSet<string>(StringComparer.Ordinal) { "*" };
+    public IReadOnlySet<string> Cors { get; set => Api.CorsOrigins = field = value; } = new HashSet<string>(StringComparer.Ordinal);
 
-    public IReadOnlySet<string> HostWhitelist { get; set => Api.HostWhitelist = field = value; } = new HashSet<string>(StringComparer.Ordinal) { "*" };
+    public IReadOnlySet<string> HostWhitelist { get; set => Api.HostWhitelist = field = value; } = new HashSet<string>(StringComparer.Ordinal);
 
     /// <summary>Seconds.</summary>
     public int AuthTokenTtl { get => (int)Member.TokenTtl.TotalSeconds; set => Member.TokenTtl = TimeSpan.FromSeconds(value); }

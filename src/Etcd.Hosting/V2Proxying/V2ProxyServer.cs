@@ -6,11 +6,13 @@ using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
+using Etcd.Networking;
 using Etcd.Networking.Sockets;
 using Etcd.Proxy;
 using Etcd.Proxy.Serving;
 using Etcd.Server.Boot;
 using Etcd.Tls;
+using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Hosting.V2Proxying;
 
@@ -82,9 +84,10 @@ internal sealed class V2ProxyServer : IRunningServer
 
     private async Task ListenAsync(V2Proxy proxy, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CancellationToken cancellationToken)
     {
-        // Members add the same headers, which then take the place of ours. Compat: no --host-whitelist in a proxy.
-        var access = new AccessPolicy(hosts: [], options.Cors);
-        _front = new WebFront(context => access.TryHandle(context, out Task answering) ? answering : proxy.HandleAsync(context), _log, sockets);
+        // Compat: in a proxy, --host-whitelist rejects no caller but a browser.
+        bool isAnyHostAllowed = options.HostWhitelist.Contains("*");
+        var access = new AccessPolicy(hosts: isAnyHostAllowed ? ["*"] : [], options.Cors, [.. options.OwnHostNames, .. options.HostWhitelist]);
+        _front = new WebFront(context => access.TryHandle(context, out Task answering) ? answering : ForwardAsync(context), _log, sockets);
         _parts.Add(_front);
         foreach (IGrouping<EndPoint, Uri> address in options.ListenClientUrls.GroupBy(ListenAddress.Of))
         {
@@ -95,6 +98,14 @@ internal sealed class V2ProxyServer : IRunningServer
         await _front.StartAsync(cancellationToken);
         foreach (Uri url in options.ListenClientUrls)
             _log.Info("v2 proxy started listening on client requests", ("host", EndpointUrls.Print(url)));
+
+        // A member would judge an invited page again, by its own --cors. Its CORS headers take the place of ours.
+        Task ForwardAsync(HttpContext context)
+        {
+            foreach (string mark in access.Invites(context) ? BrowserRequest.Marks : [])
+                context.Request.Headers.Remove(mark);
+            return proxy.HandleAsync(context);
+        }
     }
 
     /// <summary>What an earlier run wrote counts more than any flag: the members may have moved since.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
+using Etcd.Networking;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Etcd.Http.Http2;
@@ -10,7 +11,7 @@ internal sealed class HttpRoute(RequestHead head, HttpRouter connection) : Reque
 {
     private readonly bool _mayBeQuick = head.Method is "GET" or "PUT" or "POST" or "DELETE" && head.Path.StartsWith('/')
         && !head.Path.AsSpan().ContainsAnyExceptInRange('!', '~') && head.Find("authorization") is null && head.Find("expect") is null
-        && head.Find("origin") is null;
+        && BrowserRequest.Marks.All(name => head.Find(name) is null);
 
     private readonly bool _hasForm = FormType.Matches(Encoding.Latin1.GetBytes(head.Find("content-type") ?? ""));
 

@@ -142,7 +142,11 @@ internal static class Http1Cutter
 
         private static bool IsUnusual(ReadOnlySpan<byte> name) =>
             Is(name, "authorization"u8) || Is(name, "content-type"u8) || Is(name, "expect"u8) || Is(name, "te"u8) || Is(name, "trailer"u8)
-            || Is(name, "transfer-encoding"u8) || Is(name, "upgrade"u8) || Is(name, "origin"u8);
+            || Is(name, "transfer-encoding"u8) || Is(name, "upgrade"u8) || IsOfBrowser(name);
+
+        /// <summary>These are <see cref="Networking.BrowserRequest.Marks"/>.</summary>
+        private static bool IsOfBrowser(ReadOnlySpan<byte> name) =>
+            Is(name, "origin"u8) || Is(name, "sec-fetch-site"u8) || Is(name, "accept-language"u8);
 
         private bool TrySetLength(ReadOnlySpan<byte> value)
         {

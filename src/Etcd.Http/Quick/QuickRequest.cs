@@ -1,6 +1,6 @@
 namespace Etcd.Http;
 
-/// <summary>An HTTP request that has arrived completely and has no credentials, origin, transfer coding, upgrade or other
+/// <summary>An HTTP request that has arrived completely and has no credentials, browser's header, transfer coding, upgrade or other
 /// unusual headers.</summary>
 /// <param name="method">GET, PUT, POST or DELETE.</param>
 /// <param name="target">Path and query as sent: visible ASCII, beginning with a slash.</param>

@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
+using Etcd.Networking;
 using Etcd.Peer.Connections;
 using Etcd.Protocol.Errors;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -41,6 +42,11 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
     {
         try
         {
+            if (new BrowserRequest(name => context.Request.Headers[name]).IsFromBrowser)
+            {
+                await PlainReply.ErrorAsync(context, StatusCodes.Status403Forbidden, "this is the port for members; it rejects browsers");
+                return;
+            }
             PeerRoute? route = PeerRoute.Find(context.Request.Path.Value ?? "") is { } found && found.IsServedBy(this) ? found : null;
             await (Managed is null || route is { Right: PeerRight.Newcomer }
                 ? RouteAsync(context, route)

@@ -10,7 +10,7 @@ using Etcd.Store.Auth;
 
 namespace Etcd.Api.Tests.Security;
 
-/// <summary>What v3's authentication, and a browser's origin, mean for the v2 API.</summary>
+/// <summary>What v3's authentication means for the v2 API.</summary>
 public sealed class V2AccessTests
 {
     private const string Root = "root:rootpw", V2Root = "root:v2pw";
@@ -158,20 +158,6 @@ public sealed class V2AccessTests
         await using ApiServer server = await ApiServer.StartAsync(
             through: static member => InterceptedMember.Wrap(member, "get_IsReady", static _ => false));
         await Assert.ThrowsAsync<HttpRequestException>(() => SendAsync(server, "GET", target));
-    }
-
-    [Theory]
-    [InlineData("*", true, false, 201)]
-    [InlineData("*", false, false, 403)]
-    [InlineData("https://admin.example", true, false, 403)]
-    [InlineData("https://page.example", false, false, 201)]
-    [InlineData("https://admin.example", false, true, 201)]
-    public async Task FormPost_FromAWebPage_NeedsAnAllowedOrigin(string cors, bool hasGateway, bool isExplicit, int status)
-    {
-        var options = new ApiOptions { CorsOrigins = [cors], EnableGateway = hasGateway, IsV2Explicit = isExplicit };
-        await using ApiServer server = await ApiServer.StartAsync(options);
-        server.Http.DefaultRequestHeaders.Add("Origin", "https://page.example");
-        Assert.Equal(status, await SendAsync(server, "POST", "/v2/keys/queue", "value=1"));
     }
 
     /// <summary>A member that applies the entry which enables authentication only when it catches up.</summary>

@@ -38,13 +38,14 @@ public sealed class JsonClientTests : IDisposable
             ("Origin", Elsewhere), ("Origin", "null"), ("Origin", "https://127.0.0.1"), ("Sec-Fetch-Site", "same-site"),
             ("X-Forwarded-For", "192.0.2.1"), ("Forwarded", "for=192.0.2.1"),
         ];
-        foreach ((string, string) header in others)
+        foreach ((string Name, string) header in others)
         {
             Assert.Equal(403, await StatusAsync("/v3/kv/put", OwnKey, header));
-            Assert.Equal(401, await StatusAsync("/console/data/user", body: null, header));
+            bool isOfProxy = header.Name.Contains("Forwarded", StringComparison.Ordinal);
+            Assert.Equal(isOfProxy ? 401 : 403, await StatusAsync("/console/data/user", body: null, header));
         }
         Assert.Contains("\"kvs\"", await ReadOverSocketAsync(Url), StringComparison.Ordinal);
-        Assert.Contains("another origin", await ReadOverSocketAsync(Elsewhere), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<WebSocketException>(() => ReadOverSocketAsync(Elsewhere));
 
         _cluster["a"].Stop();
         _cluster.Launch("a", isManaged: false);

@@ -17,7 +17,7 @@ internal sealed class PageRelay(PageAccess access, Upstream upstream, ClusterRep
     private static readonly TimeSpan s_quiet = TimeSpan.FromSeconds(2);
     private static readonly byte[] s_emptyLine = [(byte)'\n'];
 
-    /// <summary>Not those of CORS, by which a member lets every origin read.</summary>
+    /// <summary>Not those of CORS, which a member sends to callers that are not browsers.</summary>
     private static readonly string[] s_passedHeaders =
         ["Content-Security-Policy", "Cross-Origin-Opener-Policy", "Referrer-Policy", "Retry-After"];
 

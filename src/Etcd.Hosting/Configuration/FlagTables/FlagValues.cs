@@ -62,7 +62,7 @@ internal static class FlagValues
 
     public static Setting Set(string name, string section, string fallback, string help, Action<ServerOptions, IReadOnlySet<string>> set) =>
         List(name, section, fallback, help, (options, values) =>
-            set(options, new HashSet<string>(values.Count == 0 ? ["*"] : values, StringComparer.Ordinal)));
+            set(options, new HashSet<string>(values, StringComparer.Ordinal)));
 
     public static Setting Urls(string name, string section, string fallback, string help, Action<ServerOptions, IReadOnlyList<Uri>> set) =>
         new(name, section, SettingKind.Urls, fallback, help, (options, text) =>

@@ -47,8 +47,10 @@ internal static class SecurityFlags
         Text("tls-min-version", Security, "TLS1.2", "Minimum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3.", static (o, v) => o.TlsMinVersion = v) with { Since = "3.5" },
         Text("tls-max-version", Security, "", "Maximum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3 (empty for no limit).", static (o, v) => o.TlsMaxVersion = v) with { Since = "3.5" },
 
-        Set("cors", Security, "*", "Comma-separated whitelist of origins for CORS, or cross-origin resource sharing, (empty or * means allow all).", static (o, v) => o.Cors = v),
-        Set("host-whitelist", Security, "*", "Acceptable hostnames from HTTP client requests, if server is not secure (empty or * means allow all).", static (o, v) => o.HostWhitelist = v),
+        Set("cors", Security, "", "Comma-separated origins of the web pages that may call this member (* allows all). Its own pages always may.",
+            static (o, v) => o.Cors = v),
+        Set("host-whitelist", Security, "", "Host names that requests without TLS may use (* allows all). If it is empty, only browsers are "
+            + "limited: to addresses, localhost and the names in the client URLs.", static (o, v) => o.HostWhitelist = v),
         Text("auth-token", Security, "simple", "Specify a v3 authentication token type and its options ('simple' or 'jwt').", static (o, v) => o.Member.AuthToken = v),
         Integer("auth-token-ttl", Security, 300, "Time (in seconds) of the auth-token-ttl.", static (o, v) => o.AuthTokenTtl = v) with { Since = "3.4" },
         Bool(

@@ -5,6 +5,7 @@ using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.TestKit;
 using Etcd.TestKit.Disks;
 
@@ -35,6 +36,8 @@ internal sealed class Bench : IDisposable
 
     public ulong Index { get; set; }
 
+    public Requester Caller { get; set; }
+
     public AuditFile[] Files =>
         [.. Disk.List("/log").Select(name => new AuditFile(name, () => new MemoryStream(Disk.ReadAllBytes($"/log/{name}"))))];
 
@@ -62,8 +65,25 @@ internal sealed class Bench : IDisposable
         describe(subject);
         subject.EndDeleted();
         var happened = new AuditEvent { UtcTicks = _clock.GetUtcNow().UtcTicks, Verb = verb, Index = ++Index, Result = StatusCode.Ok };
+        happened.Requester = Caller;
         Log.Add(ref happened, subject);
         Log.Advance(Index);
+    }
+
+    public void Reject(string address)
+    {
+        var subject = new Subject();
+        subject.Begin(Log.MaxSubjectBytes);
+        subject.Add(KeyUse.Put, new byte[Subject.MaxKeyBytes]);
+        var happened = new AuditEvent
+        {
+            UtcTicks = _clock.GetUtcNow().UtcTicks,
+            Verb = Verbs.Put,
+            Requester = new() { Address = address, Via = "grpc" },
+            Result = StatusCode.PermissionDenied,
+            IsRejected = true,
+        };
+        Log.Add(ref happened, subject);
     }
 
     public Task<bool> AnnounceAsync()

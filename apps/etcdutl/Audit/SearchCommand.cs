@@ -4,6 +4,7 @@ using Etcd.Audit.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
+using Etcd.Encryption;
 using Etcd.Restoring;
 
 namespace Etcdutl.Audit;
@@ -23,6 +24,7 @@ internal static class SearchCommand
         Flag.Text("prefix", "", "The same for all keys with this prefix"),
         Flag.Text("user", "", "Requests by or about this user, failed logins included"),
         Flag.Text("since", "", "Only from this time on: \"2026-12-26 14:05\", \"10m ago\""),
+        KeyFlag.Create(),
         Flag.Unsigned("limit", 10_000, "Show only so many of the newest lines", largest: int.MaxValue)).With(Evidence.Flags());
 
     private static async Task RunAsync(Invocation invocation)
@@ -31,8 +33,10 @@ internal static class SearchCommand
         string format = invocation.Format;
         if (format is not ("simple" or "table" or "json"))
             throw new ExitException(ExitCode.BadFeature, $"audit search has the output formats simple, table and json, not {format}");
+        Keyring? opened = null;
         var search = new AuditSearch
         {
+            Keys = new(() => opened = KeyFlag.ReadOrBorrow(invocation, LocalMember.Find(invocation.Terminal))),
             Key = BytesOf(invocation, "key"),
             Prefix = BytesOf(invocation, "prefix"),
             User = BytesOf(invocation, "user"),
@@ -40,7 +44,16 @@ internal static class SearchCommand
         };
         using Evidence evidence = await Evidence.OpenAsync(invocation);
         int limit = invocation.Flags.Unsigned("limit") is > 0 and var most ? (int)most : int.MaxValue;
-        ChainVerifier verifier = search.Read(files, limit, out Func<Verification, SearchResult> finish);
+        ChainVerifier verifier;
+        Func<Verification, SearchResult> finish;
+        try
+        {
+            verifier = search.Read(files, limit, out finish);
+        }
+        finally
+        {
+            opened?.Dispose();
+        }
         SearchResult found = finish(await evidence.ConcludeAsync(verifier, invocation.Interrupted));
         ByteWriter output = invocation.ResultOutput();
         if (invocation.WritesJson)
@@ -87,6 +100,8 @@ internal static class SearchCommand
         Verification verified = found.Verification;
         if (found.Lost > 0)
             yield return $"the members lost up to {Plural.Of(found.Lost, "line")} in this time";
+        if (found.CountedRejections > 0)
+            yield return $"the members only counted {Plural.Of(found.CountedRejections, "rejected call")} in this time, without their keys";
         if (found.Unreadable > 0)
             yield return $"skipped {Plural.Of(found.Unreadable, "unreadable line")}; `etcdutl audit verify` shows where";
         if (verified.Chains.Count == 0)

@@ -67,6 +67,17 @@ internal sealed class LineBuffer
         Length += bytes + 2;
     }
 
+    public void Base64Text(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    {
+        Raw(name);
+        Span<byte> room = Room(2 + Base64.GetMaxEncodedToUtf8Length(value.Length));
+        Base64.EncodeToUtf8(value, room[1..], out _, out int bytes);
+        room[0] = room[1 + bytes] = (byte)'"';
+        Length += bytes + 2;
+    }
+
+    public void CutTo(int length) => Length = length;
+
     /// <summary>RFC 3339 in UTC, with microseconds.</summary>
     public void Time(ReadOnlySpan<byte> name, long utcTicks)
     {

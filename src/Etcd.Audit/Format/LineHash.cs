@@ -24,4 +24,8 @@ internal readonly record struct LineHash(UInt128 First, UInt128 Second)
 /// <summary>The end of a chain.</summary>
 /// <param name="Sequence">Of its last line; 0 before the first.</param>
 /// <param name="Index">Every raft entry up to this one that needs a line has it, or is counted as lost.</param>
-internal readonly record struct ChainPosition(long Sequence, LineHash Hash, ulong Index);
+internal readonly record struct ChainPosition(long Sequence, LineHash Hash, ulong Index)
+{
+    /// <summary>The ID of the data key whose envelope stands in a line since the last checkpoint; null if none does.</summary>
+    public string? KnownKeyId { get; init; }
+}

@@ -2,11 +2,13 @@ using System.Globalization;
 using System.Text;
 using Etcd.Audit.Records;
 using Etcd.Cryptography;
+using Etcd.Encryption;
 using Etcd.Protocol.Errors;
 
 namespace Etcd.Audit.Format;
 
-/// <summary>Formats lines and chains them (docs/formats/audit.md). Allocates nothing for an event. Not thread-safe.</summary>
+/// <summary>Formats lines and chains them (docs/formats/audit.md). Allocates nothing for an event, unless it seals names.
+/// Not thread-safe.</summary>
 internal sealed class LineWriter(ChainOwner owner, SigningKey key)
 {
     /// <summary>Of the lists in one line; the rest follows in further parts. Container runtimes split lines at 16 KB.</summary>
@@ -19,7 +21,11 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
 
     private readonly LineBuffer _json = new();
     private readonly byte[] _member = Encoding.UTF8.GetBytes(owner.Member[..Math.Min(owner.Member.Length, Subject.MaxKeyBytes / 4)]);
-    private int _lineStart, _listStart, _part;
+    private int _lineStart, _namesStart, _listStart, _part;
+    private (DataKey Key, Cipher.Batch Cipher)? _sealing;
+
+    /// <inheritdoc cref="Writing.AuditedMember.FindNameKey"/>
+    public Func<DataKey?> FindNameKey { get; init; } = static () => null;
 
     /// <summary>After the last line that was formatted. Set back if the lines could not be written.</summary>
     public ChainPosition Position { get; set; }
@@ -31,6 +37,9 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
     public void Write(in AuditEvent happened, ReadOnlySpan<byte> subject)
     {
         _part = 0;
+        DataKey? nameKey = FindNameKey();
+        if (nameKey != _sealing?.Key)
+            _sealing = nameKey is null ? null : (nameKey, SealedNames.BeginBatch(nameKey));
         BeginPart(happened, subject);
         WriteList(happened, subject, ",\"keys\":["u8, isOfDeleted: false);
         if (happened.Deleted > 0)
@@ -43,7 +52,7 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
             _json.Text(","u8, item.RangeEnd);
             _json.Raw("]"u8);
         }
-        EndLine();
+        EndPart();
         if (happened.Index != 0)
             Position = Position with { Index = happened.Index };
     }
@@ -74,6 +83,8 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         _json.Number(",\"index\":"u8, (long)Position.Index);
         _json.Text(",\"publicKey\":"u8, key.PublicKey);
         EndLine(isSigned: true);
+        // A file begins with a checkpoint, and must be readable without the files before it.
+        Position = Position with { KnownKeyId = null };
     }
 
     private static byte[][] Names<T>()
@@ -90,7 +101,7 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
             if (_json.Length - _listStart > ListBytes)
             {
                 _json.Raw(isOpen ? "]"u8 : default);
-                EndLine();
+                EndPart();
                 BeginPart(happened, subject);
                 isOpen = false;
             }
@@ -123,9 +134,9 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         if (++_part > 1)
             _json.Number(",\"part\":"u8, _part);
         Protocol.Requests.Requester who = happened.Requester;
-        _json.Text(",\"user\":"u8, who.User);
+        _json.Text(",\"user\":"u8, _sealing is null ? who.User : null);
         _json.Text(",\"auth\":"u8, who.Proof);
-        _json.Text(",\"certificate\":"u8, who.CertificateName);
+        _json.Text(",\"certificate\":"u8, _sealing is null ? who.CertificateName : null);
         _json.Text(",\"serial\":"u8, who.CertificateSerial);
         _json.Text(",\"address\":"u8, who.Address);
         _json.Text(",\"via\":"u8, who.Via);
@@ -138,8 +149,28 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         Optional(",\"index\":"u8, (long)happened.Index);
         Optional(",\"deleted\":"u8, happened.Deleted);
         Optional(",\"omitted\":"u8, happened.Omitted);
+        _namesStart = _json.Length;
+        _json.Text(",\"user\":"u8, _sealing is null ? null : who.User);
+        _json.Text(",\"certificate\":"u8, _sealing is null ? null : who.CertificateName);
         WriteDetails(subject);
         _listStart = _json.Length;
+    }
+
+    private void EndPart()
+    {
+        if (_sealing is var (nameKey, cipher) && _json.Length > _namesStart)
+        {
+            byte[] record = SealedNames.Encrypt(cipher, _json.Written[_namesStart..], Position.Sequence + 1);
+            _json.CutTo(_namesStart);
+            if (Position.KnownKeyId != nameKey.Id)
+            {
+                _json.Number(",\"sealing\":"u8, SealedNames.Version);
+                _json.Base64Text(",\"envelope\":"u8, nameKey.Header.Span);
+                Position = Position with { KnownKeyId = nameKey.Id };
+            }
+            _json.Base64Text(",\"sealed\":"u8, record);
+        }
+        EndLine();
     }
 
     private void WriteDetails(ReadOnlySpan<byte> subject)

@@ -1,5 +1,6 @@
 using Etcd.Audit.Format;
 using Etcd.Audit.Records;
+using Etcd.Encryption;
 
 namespace Etcd.Audit.Reading;
 
@@ -19,6 +20,9 @@ public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older
 {
     /// <summary>The IDs of the members of that time whose logs are not among the files. Null if no checkpoint lists the members.</summary>
     public IReadOnlyList<string>? UnsearchedMembers { get; init; }
+
+    /// <summary>Rejected calls of clients in that time that have no line of their own.</summary>
+    public long CountedRejections { get; init; }
 }
 
 /// <summary>Finds the lines that meet all conditions; a null one is always met.</summary>
@@ -35,6 +39,9 @@ public sealed record AuditSearch
 
     public DateTimeOffset? Since { get; init; }
 
+    /// <summary>Gives the keys that open sealed names. It is read only if a line has such names.</summary>
+    public Lazy<Keyring> Keys { get; init; } = new(Keyring.None);
+
     /// <summary>Searches without evidence from elsewhere.</summary>
     public SearchResult Run(IEnumerable<AuditFile> files, int limit)
     {
@@ -47,7 +54,8 @@ public sealed record AuditSearch
     public ChainVerifier Read(IEnumerable<AuditFile> files, int limit, out Func<Verification, SearchResult> finish)
     {
         var newest = new PriorityQueue<SearchMatch, (DateTimeOffset Time, long Sequence)>();
-        long older = 0, unreadable = 0, lost = 0;
+        var names = new NameOpener((envelope, file) => Keys.Value.Open(envelope, file));
+        long older = 0, unreadable = 0, lost = 0, counted = 0;
         HashSet<string> members = [];
         Dictionary<string, string[]> lastMembers = [];
         finish = verification => new SearchResult(
@@ -58,6 +66,7 @@ public sealed record AuditSearch
             ]),
             older, unreadable, lost, verification)
         {
+            CountedRejections = counted,
             UnsearchedMembers = lastMembers.Count == 0 ? null :
             [
                 .. members.Union(members.Count > 0 ? [] : lastMembers.Values.SelectMany(static ids => ids))
@@ -66,6 +75,10 @@ public sealed record AuditSearch
         };
         return ChainVerifier.Read(files, (line, place) =>
         {
+            if (line is not null)
+                names.Follow(line, place);
+            if (line is not null && !(line.Time < Since))
+                line = names.Open(line, place);
             unreadable += line is null ? 1 : 0;
             string[] listed = line is { IsCheckpoint: true } ? line.Text("members").Split(',', StringSplitOptions.RemoveEmptyEntries) : [];
             if (listed.Length > 0)
@@ -76,6 +89,8 @@ public sealed record AuditSearch
             // A member that was added a moment ago is in no checkpoint yet.
             if (line.Verb == Verbs.MemberAdd.Name && line.Index != 0)
                 members.UnionWith(line.Details.Where(static each => each.Name == "member").Select(static each => each.Value));
+            if (line.Text("via") != "peer")
+                counted += line.Details.Sum(static each => each.Name == "count" && uint.TryParse(each.Value, out uint calls) ? calls : 0);
             if (line.IsCheckpoint)
                 lost += CountOf(line, "lost") + CountOf(line, "lostAtMost");
             else if (Match(line, place) is { } match)

@@ -28,6 +28,7 @@ public sealed class AuditLog : IDisposable
     private readonly IOwnerLoop _thread;
     private readonly ITimer _batchTimer, _tickTimer;
     private readonly Logger _log;
+    private readonly RejectionBudget _rejections = new();
     private readonly TaskCompletionSource _finished = new();
     private volatile string? _problem;
     private volatile bool _isStopping, _isComplete;
@@ -160,7 +161,11 @@ public sealed class AuditLog : IDisposable
     /// <summary>Queues an event, if the policy wants it.</summary>
     public void Add(ref AuditEvent happened, Subject subject)
     {
-        if (Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject))
+        if (!Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject))
+            return;
+        // A raft entry always gets its line, and the peer port has a limit of its own.
+        bool isLimited = happened is { IsRejected: true, Index: 0, Requester.Via: not "peer" };
+        if (!isLimited || _rejections.TrySpend(happened, subject.Encoded.Length))
             Enqueue(ref happened, subject);
     }
 
@@ -209,6 +214,7 @@ public sealed class AuditLog : IDisposable
         if (_isStopping)
             return;
         _tickTimer.Dispose();
+        EnqueueCounts();
         _isStopping = true;
         _thread.Wake();
         if (_executor.HasThreads && !_finished.Task.Wait(s_patience))
@@ -256,6 +262,15 @@ public sealed class AuditLog : IDisposable
         else if (pages == PagesPerWake)
             Wake();
         return isAdded;
+    }
+
+    private void EnqueueCounts()
+    {
+        foreach ((AuditEvent counted, Subject subject) in _rejections.TakeCounts())
+        {
+            AuditEvent happened = counted;
+            Enqueue(ref happened, subject);
+        }
     }
 
     private void Wake()
@@ -306,6 +321,9 @@ public sealed class AuditLog : IDisposable
         (_ticksWithoutLoss, _lossAtTick) = (_queue.LostLines == _lossAtTick ? _ticksWithoutLoss + 1 : 0, _queue.LostLines);
         if (_ticksWithoutLoss == RecentLossTicks)
             Volatile.Write(ref _oldLoss, _lossAtTick);
+        _rejections.Refill();
+        if (_ticks % 60 == 0)
+            EnqueueCounts();
         // Once a minute at most, or a flood of requests would become a flood of warnings.
         if (_ticks++ % 60 == 0 && _queue.LostLines is var lost && lost > _reportedLoss)
         {

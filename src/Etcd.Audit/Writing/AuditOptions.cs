@@ -1,5 +1,6 @@
 using Etcd.Audit.Policies;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Encryption;
 
 namespace Etcd.Audit.Writing;
 
@@ -45,6 +46,12 @@ public sealed record AuditOptions
 
     /// <summary>Of the signing key.</summary>
     public KeyProtection KeyProtection { get; set; } = KeyProtection.None;
+
+    /// <summary>The operator wants to read names in the file of a member that seals its keys.</summary>
+    public bool KeepsNamesPlain { get; set; }
+
+    /// <summary>Standard output is not on the member's disk, and its readers have no key.</summary>
+    public bool SealsNames => KeyProtection.Seals && !KeepsNamesPlain && Path is not ("" or StandardOutput);
 }
 
 /// <summary>The member whose audit log it is.</summary>
@@ -59,6 +66,9 @@ public sealed record AuditedMember(string Name, ulong MemberId, ulong ClusterId,
 
     /// <summary>Returns the IDs of the cluster's present members. The log's thread calls it.</summary>
     public Func<IReadOnlyList<ulong>> ListMembers { get; init; } = static () => [];
+
+    /// <summary>Returns the key that encrypts the names in a line, or null to leave them plain. The log's thread calls it.</summary>
+    public Func<DataKey?> FindNameKey { get; init; } = static () => null;
 }
 
 /// <summary>How an audit log is set up, and how it is doing.</summary>

@@ -32,6 +32,7 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
         var lines = new LineWriter(new ChainOwner(chain, member.Name, member.MemberId, member.ClusterId), key)
         {
             Position = continues ? end.Position : new ChainPosition(0, default, isSameMember ? end.Position.Index : member.CommittedIndex),
+            FindNameKey = member.FindNameKey,
         };
         var first = new Checkpoint(Checkpoint.Start)
         {

@@ -28,7 +28,7 @@ internal static class SharedSettings
         "heartbeat-interval", "election-timeout", "quota-backend-bytes", "max-request-bytes", "max-txn-ops",
         "auto-compaction-mode", "auto-compaction-retention", "watch-progress-notify-interval", "enable-v2",
         "cipher-suites", "tls-min-version", "tls-max-version", "auth-token-ttl", "bcrypt-cost",
-        "audit-log-mode", "audit-log-maxsize", "audit-log-maxbackup", "audit-log-maxage",
+        "audit-log-mode", "audit-log-maxsize", "audit-log-maxbackup", "audit-log-maxage", "audit-log-plain-names",
         "enable-grpc-gateway", "enable-console", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname", "v2-deprecation",
         "max-concurrent-streams", "grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout", "metrics",
         "pre-vote", "strict-reconfig-check", "transfer-leadership-on-slow-disk", "catch-up-from-disk", "wait-for-slow-followers",

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Audit.Reading;
 using Etcd.Audit.Writing;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
@@ -59,6 +60,8 @@ internal sealed class DiskSecrets(ServerOptions options)
             AddStrayFile(Path.GetFullPath(file));
         foreach (string folder in tlsKeys.Where(static path => path.Length > 0).Select(FileReplacement.FolderOf).Distinct())
             AddStrayKeys(folder, isRecursive: false);
+        if (options.Member.Audit.SealsNames)
+            AddPlainAuditFiles(Path.GetFullPath(options.Member.Audit.Path));
         string[] swaps = new ScannedFile("/proc/swaps").Text.Trim().Split('\n')[1..];
         if (swaps.Any(static line => !line.Contains("zram", StringComparison.Ordinal)))
             Add(Kind.Unknown, "the swap space");
@@ -87,6 +90,26 @@ internal sealed class DiskSecrets(ServerOptions options)
             bool isHidden = Variable("NOTIFY_SOCKET").Length > 0
                 && path.Split('/') is ["", "home" or "root" or "tmp", ..] or ["", "var", "tmp", ..];
             return failure is FileNotFoundException or DirectoryNotFoundException && !isHidden;
+        }
+    }
+
+    /// <summary>Files from before the member sealed its names. Such lines are at the start of a file.</summary>
+    private void AddPlainAuditFiles(string current)
+    {
+        const int SearchedLines = 100;
+        string folder = Path.GetDirectoryName(current)!;
+        try
+        {
+            foreach (string path in Directory.GetFiles(folder, $"{Path.GetFileNameWithoutExtension(current)}*").Where(IsOnDisk))
+            {
+                var file = new AuditFile(path, () => File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+                if (file.Read().Take(SearchedLines).Any(static each => each.Line is { } line && (line.Keys.Any() || line.Text("user") != "")))
+                    Add(Kind.Unknown, $"{path} (it has names in plain text; move it to another machine)");
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            Add(Kind.Unknown, folder);
         }
     }
 

@@ -71,6 +71,7 @@ internal sealed class EntryAudit : IDeletionListener
             IsRestored = booted.Start is { Term: 1, Index: > 0 } && booted.Storage.LastIndex == booted.Start.Index
                 && booted.Storage.InitialState().HardState.Term == 1,
             ListMembers = () => [.. booted.Rooms.Cluster.Current.Members.Select(static one => one.Id)],
+            FindNameKey = () => options.Audit.SealsNames ? options.Keys.Current : null,
         };
         try
         {

@@ -11,6 +11,8 @@ namespace Setup.Sealing;
 /// <summary>What a thief finds in the blocks of a member's disk, also in those of deleted files.</summary>
 public sealed class RawDiskTests
 {
+    private const string KeyName = "/sessions/7f3a9c0e";
+
     [Theory]
     [InlineData("--seal-keys")]
     [InlineData("")]
@@ -26,9 +28,11 @@ public sealed class RawDiskTests
             await site.StartAsync("b");
             await site.UntilVotersAsync(2);
             first = ReadSecrets(site);
+            await site.RunAsync(As("b", $"put {KeyName} 1"));
             await site.RunAsync($"rm b/ssl/server.pem && {As("b", "pki rotate")} && test -s b/ssl/server.pem", "is complete");
             last = ReadSecrets(site);
             await site.StopAsync("b");
+            await site.RunAsync($"etcdutl audit search b/log --key {KeyName} $KEY || [ $? = 3 ]", $"put {KeyName}");
         }
         finally
         {
@@ -39,6 +43,7 @@ public sealed class RawDiskTests
         bool IsFound(byte[] secret) => FormsOf(secret).Any(form => image.AsSpan().IndexOf(form) >= 0);
         Assert.Equal(8, first.Concat(last).DistinctBy(Convert.ToHexString).Count());
         Assert.Equal(flag == "" ? 6 : 0, (flag == "" ? last : [.. first, .. last]).Count(IsFound));
+        Assert.Equal(flag == "", image.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(KeyName)) >= 0);
     }
 
     /// <summary>The 32 secret bytes of both CAs' keys, both TLS keys, root's and the audit log's.</summary>

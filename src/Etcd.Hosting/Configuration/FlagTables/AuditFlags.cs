@@ -33,6 +33,9 @@ internal static class AuditFlags
             Text("audit-signing-key-file", Audit, "",
                 "Ed25519 private key in PEM that signs the audit log. Without one, the member keeps its own in the data directory.",
                 static (o, v) => o.Member.Audit.SigningKeyFile = v),
+            Bool("audit-log-plain-names", Audit, false,
+                "With --seal-keys, write the names of keys and users to the audit log in plain text, as a log shipper needs them.",
+                static (o, v) => o.Member.Audit.KeepsNamesPlain = v),
         }.Select(static flag => flag with { Since = Setting.OnlyHere }),
     ];
 

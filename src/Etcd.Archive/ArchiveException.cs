@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 
 namespace Etcd.Archive;
@@ -29,6 +30,6 @@ public sealed class ArchiveException(ArchiveError error, string message, string 
     internal static ArchiveException Damaged(IObjectStore store, string name, string problem, Exception? cause = null) => new(
         ArchiveError.Damaged,
         $"{store.Url.TrimEnd('/')}/{name} {problem}",
-        $"put the original object back, or choose a moment that does not need it; `etcdutl archive verify {store.Url}` lists all damage",
+        $"put the original object back, or choose a moment that does not need it; `etcdutl archive verify {PosixShell.Quote(store.Url)}` lists all damage",
         cause);
 }

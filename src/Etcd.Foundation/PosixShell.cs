@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation;
@@ -19,6 +21,17 @@ public static class PosixShell
         // A backslash before the closing quote would escape it, unless it is doubled.
         if (isForWindows && word.AsSpan().IndexOfAny("\"$`") < 0)
             return $"\"{word}{word[word.TrimEnd('\\').Length..]}\"";
+        // The command stays on one line, and sends nothing to the terminal. Every shell but dash knows this form.
+        if (word.Any(IsInvisible))
+            return $"$'{string.Concat(word.Select(Escape))}'";
         return $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
     }
+
+    private static bool IsInvisible(char letter) => char.GetUnicodeCategory(letter)
+        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+
+    // The quote is escaped too, so that dash finds the same end of the word, and runs nothing of it.
+    private static string Escape(char letter) => IsInvisible(letter) || letter is '\'' or '\\'
+        ? string.Concat(Encoding.UTF8.GetBytes([letter]).Select(static one => $"\\{Convert.ToString(one, 8).PadLeft(3, '0')}"))
+        : $"{letter}";
 }

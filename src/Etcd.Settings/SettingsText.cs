@@ -34,7 +34,10 @@ public static class SettingsText
         return text[..block.Index] + WithKey(block.Value + "\n", indent, key, yaml) + text[(block.Index + block.Length + 1)..];
     }
 
-    public static string Quote(string value) => $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
+    /// <summary>A YAML string on one line.</summary>
+    public static string Quote(string value) => value.Any(NeedsEscape)
+        ? $"\"{string.Concat(value.Select(EscapeForYaml))}\""
+        : $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <returns>Null if it is not a YAML map.</returns>
     public static YamlMap? ParseYaml(string text)
@@ -49,6 +52,11 @@ public static class SettingsText
             return null;
         }
     }
+
+    /// <summary>YAML rejects these between single quotes, or takes them for line breaks.</summary>
+    private static bool NeedsEscape(char letter) => char.IsControl(letter) || letter is '\u2028' or '\u2029' or '\ufeff' or >= '\ufffe';
+
+    private static string EscapeForYaml(char letter) => NeedsEscape(letter) || letter is '"' or '\\' ? $"\\u{(int)letter:x4}" : $"{letter}";
 
     private static string WithKey(string text, string indent, string key, string? yaml) =>
         Regex.Replace(text, BlockOf(indent, key), CommentOut, RegexOptions.Multiline, s_matchLimit)

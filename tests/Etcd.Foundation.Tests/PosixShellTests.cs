@@ -15,6 +15,13 @@ public sealed class PosixShellTests
         { "a\"b", "'a\"b'" },
     };
 
+    [Theory]
+    [InlineData("a\nb", @"$'a\012b'")]
+    [InlineData("\e[8m'; id #\\", @"$'\033[8m\047; id #\134'")]
+    [InlineData("\u202eä1", @"$'\342\200\256ä1'")]
+    public void Quote_InvisibleCharacters_StayOnOneLine(string word, string quoted) =>
+        Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: false));
+
     [Theory, MemberData(nameof(WindowsWords))]
     public void Quote_ForWindows_PrefersDoubleQuotes(string word, string quoted) =>
         Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: true));

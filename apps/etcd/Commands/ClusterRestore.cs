@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Archiving;
@@ -116,7 +117,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         IReadOnlyList<string> asides = _job.Complete(folder.IsPackaged ? FileOwner.Find("etcd") : null);
         foreach (string undone in _job.Undone)
             run.End(CommandOutcome.Incomplete(undone));
-        return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")));
+        return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")).Select(TerminalText.Printable));
     }
 
     /// <summary>Leaves the reservation in the archive, because the member can start.</summary>

@@ -21,7 +21,7 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         ["name", "initial-advertise-peer-urls", "advertise-client-urls", "other-names", "data-dir", "ca-dir"];
 
     private string JoinAgain => $"stop it, move {Quote(Path.Combine(folder.DataDirectory, "member"))} away if it exists, "
-        + $"and run `etcd join` with a token from `etcdctl member invite {plan.Name}`";
+        + $"and run `etcd join` with a token from `etcdctl member invite {PosixShell.Quote(plan.Name)}`";
 
     /// <exception cref="JoinException">It is not that member, or the cluster does not confirm it.</exception>
     public async Task VerifyAsync(Invitation? invitation, CancellationToken cancellationToken)

@@ -2,7 +2,6 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Protocol.Errors;
-using Etcdctl.Commands.Doctor;
 
 namespace Etcdctl.Cli;
 
@@ -46,5 +45,5 @@ internal static class MemberArgument
     }
 
     public static string Describe(IEnumerable<(ulong Id, string Name)> members) =>
-        ClusterView.Printable(string.Join(", ", members.Select(static member => $"{member.Name} ({member.Id:x})".Trim())));
+        TerminalText.Printable(string.Join(", ", members.Select(static member => $"{member.Name} ({member.Id:x})".Trim())));
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.IO.Compression;
 using Etcd.Audit;
 using Etcd.Audit.Format;
@@ -31,10 +30,6 @@ internal static class AuditCommands
         ? $"{gap.Text("member")} started from a backup at {gap.Text("time")}; no line shows which keys that changed or deleted"
         : $"{gap.Text("member")} has no lines for raft entries {gap.Number("firstIndex")} to {gap.Number("lastIndex")}, "
             + $"which a {gap.Text("cause")} replaced at {gap.Text("time")}; the other members' logs have their deletions";
-
-    /// <summary>The server escapes control characters, but the file may have been edited.</summary>
-    public static string Printable(string text) => string.Concat(text.Select(static letter =>
-        char.IsControl(letter) || char.GetUnicodeCategory(letter) == UnicodeCategory.Format ? '?' : letter));
 
     private static string[] PathsOf(string argument) =>
         Directory.Exists(argument) && Directory.GetFiles(argument, "*", SearchOption.AllDirectories) is { Length: > 0 } inside

@@ -68,14 +68,14 @@ internal static class SearchCommand
         }
         output.Flush();
         foreach (string remark in RemarksOn(found, evidence))
-            invocation.Terminal.Error.WriteLine(AuditCommands.Printable(remark));
+            invocation.Terminal.Error.WriteLine(TerminalText.Printable(remark));
         string leftOut = $"left out {Plural.Of(found.Older, "older line")}; --limit 0 shows all";
         if (found.Older > 0 && invocation.Flags.IsChanged("limit"))
             invocation.Terminal.Error.WriteLine(leftOut);
         else if (found.Older > 0)
             invocation.End(CommandOutcome.Incomplete(leftOut));
         foreach (string gap in GapsIn(found, search.Since))
-            invocation.End(CommandOutcome.Incomplete(AuditCommands.Printable(gap)));
+            invocation.End(CommandOutcome.Incomplete(TerminalText.Printable(gap)));
     }
 
     private static IEnumerable<string> RemarksOn(SearchResult found, Evidence evidence)
@@ -177,7 +177,7 @@ internal static class SearchCommand
             line.Number("revision") is > 0 and var revision ? revision.ToString(CultureInfo.InvariantCulture) : "",
             (match.IsVerified ? "" : "(not verified) ") + string.Join(", ", what),
         ];
-        return [.. cells.Select(AuditCommands.Printable)];
+        return [.. cells.Select(TerminalText.Printable)];
     }
 
     private static string Describe(LineKey key) => key switch

@@ -49,7 +49,7 @@ internal static class VerifyCommand
             .. found.Problems.Take(Shown).Select(static problem => $"problem: {problem}"),
         ];
         foreach (string line in lines)
-            invocation.Terminal.Out.WriteLine(AuditCommands.Printable(line));
+            invocation.Terminal.Out.WriteLine(TerminalText.Printable(line));
         bool isComplete = IsComplete(found, evidence);
         invocation.Report(json => Write(json, found, isComplete));
         if (found.Problems.Count > 0)
@@ -61,7 +61,7 @@ internal static class VerifyCommand
         if (found.Chains.Count == 0)
             throw new AuditException("the files are empty", "name the members' --audit-log-path and the rotated files beside it");
         string[] unseen = [.. MembersOf(found.Absent).Except(MembersOf(found.Chains.Select(static chain => chain.First)))];
-        invocation.Terminal.Out.WriteLine(AuditCommands.Printable(
+        invocation.Terminal.Out.WriteLine(TerminalText.Printable(
             (unseen.Length > 0 ? $"the logs of {string.Join(", ", unseen)} were not checked; " : "")
             + (isComplete ? "no problem found" : "no problem found in the lines that could be verified")));
         if (!isComplete)

@@ -1,5 +1,6 @@
 using Etcd.Archive;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
@@ -84,7 +85,7 @@ internal static class RecoverCommand
         Place target = survivors.Own is null ? new Place(source.DataDirectory, source.WalDirectory) : survivors.Places[0];
         StoredMember self = ChooseSelf(survivors, source, target);
         string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
-        output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
+        output.WriteLine($"{TerminalText.Printable(chosen.Title)} has the freshest log{among}.");
         bool isCopy = invocation.Flags.IsOn(Copy);
         using IObjectStore? archive = isCopy ? null : RecoveryArchive.Open(invocation, survivors, source, fencing);
         var from = new SurvivorSource(source)
@@ -95,7 +96,7 @@ internal static class RecoverCommand
             Timeline = timeline,
         };
         await PreviewAsync(invocation, from, all, fencing);
-        await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
+        await ConfirmAsync(invocation, $"Make it a new cluster of one member, {TerminalText.Printable(self.Name)}, in {target.Data}?");
 
         var request = new RestoreJobRequest(from, target.Data, NewMembers.Alone(self))
         {
@@ -156,7 +157,7 @@ internal static class RecoverCommand
             .FirstOrDefault(each => chosen.CountMissingOf(each) > 0 && each.LastIndex > reached) is { } fresher)
         {
             throw new OfflineException(
-                $"nothing was changed: {RecoveryText.Printable(fresher.Title)} has later writes, which may have been acknowledged",
+                $"nothing was changed: {TerminalText.Printable(fresher.Title)} has later writes, which may have been acknowledged",
                 $"if that member can repair itself, start it first. To lose those writes, add --{RestoreFlags.DiscardLater}");
         }
         if (archive is null && fencing != Fencing.None && RecoveryText.IsFenced(source.Directory))
@@ -225,7 +226,7 @@ internal static class RecoverCommand
 
     private static OfflineException Elsewhere(Survivor chosen, IReadOnlyList<Survivor> all)
     {
-        string title = RecoveryText.Printable(chosen.Title);
+        string title = TerminalText.Printable(chosen.Title);
         bool isTie = all.Any(each =>
             each != chosen && !each.IsDamaged && (each.LastTerm, each.LastIndex) == (chosen.LastTerm, chosen.LastIndex));
         return new OfflineException(
@@ -292,7 +293,7 @@ internal static class RecoverCommand
             string wal = request.WalDirectory.Length > 0 ? $", log in {request.WalDirectory}" : "";
             string origin = report.Data.Plan is null ? "" : ", from the archive";
             output.WriteLine($"Recovered revision {report.Data.Content.Revision}, at index {report.Data.Index}{origin}");
-            output.WriteLine($"  member    {RecoveryText.Printable(request.Members.OwnName)} ({report.MemberId:x})");
+            output.WriteLine($"  member    {TerminalText.Printable(request.Members.OwnName)} ({report.MemberId:x})");
             output.WriteLine($"  cluster   {report.ClusterId:x}, which rejects the members of {chosen.ClusterId:x}");
             output.WriteLine($"  data      {request.DataDirectory}{wal}");
             output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
@@ -301,7 +302,7 @@ internal static class RecoverCommand
             if (survivors.Keys.Current is { } key)
                 output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
             foreach (string line in ContentText.Of(report.Data))
-                output.WriteLine(line);
+                output.WriteLine(TerminalText.Printable(line));
             return report;
         }
         catch (IOException problem)

@@ -20,7 +20,7 @@ internal static class RecoveryText
     {
         IReadOnlyList<string> RowOf(Survivor each) =>
         [
-            each.Name.Length > 0 ? Printable(each.Name) : "unknown", $"{each.MemberId:x}", $"{each.Term}",
+            each.Name.Length > 0 ? TerminalText.Printable(each.Name) : "unknown", $"{each.MemberId:x}", $"{each.Term}",
             $"{each.LastIndex} (term {each.LastTerm})", $"{each.CommittedIndex}",
             each.IsDamaged ? "damaged" : $"{each.Revision}" + (each.UnappliedEntries > 0 ? $" + {Entries(each.UnappliedEntries)}" : ""),
             survivors.DirectoryOf(each)?.DataDirectory ?? "summary",
@@ -95,7 +95,7 @@ internal static class RecoveryText
         foreach (var same in all.Where(each => chosen.CountMissingOf(each) > 0).GroupBy(static each => (each.LastTerm, each.LastIndex)))
         {
             Survivor other = same.MaxBy(fresher.Contains)!;
-            string holders = Printable(string.Join(" and ", same.Select(static each => each.Title)));
+            string holders = TerminalText.Printable(string.Join(" and ", same.Select(static each => each.Title)));
             string entries = $"{Entries(chosen.CountMissingOf(other))} that only {holders} {(same.Count() == 1 ? "has" : "have")}";
             yield return fresher.Contains(other)
                 ? $"  lost       {entries}, whose database is damaged; they may have been acknowledged"
@@ -134,8 +134,8 @@ internal static class RecoveryText
         yield return "Then add them one at a time, after moving each one's DATA-DIR/member away, and the files in its --wal-dir:";
         foreach (StoredMember other in others)
         {
-            string name = other.IsStarted ? ShellWord.Quote(Printable(other.Name)) : "NAME", urls = string.Join(',', other.PeerUrls);
-            string remark = other.IsStarted ? "" : $"    # the member at {Printable(urls)} has not published its name";
+            string name = other.IsStarted ? ShellWord.Quote(other.Name) : "NAME", urls = string.Join(',', other.PeerUrls);
+            string remark = other.IsStarted ? "" : $"    # the member at {TerminalText.Printable(urls)} has not published its name";
             yield return own is { ManagesCertificates: true }
                 ? $"  etcdctl member invite {name}{remark}"
                 : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(urls)}{remark}";
@@ -160,13 +160,10 @@ internal static class RecoveryText
         "Then start the pods. The others join by themselves.",
     ];
 
-    /// <summary>Names come from files, and a terminal obeys control characters.</summary>
-    public static string Printable(string text) => string.Concat(text.Select(static each => char.IsControl(each) ? '?' : each));
-
     private static bool IsAhead(Survivor one, Survivor other) =>
         (one.LastTerm, one.LastIndex).CompareTo((other.LastTerm, other.LastIndex)) > 0;
 
-    private static string TitleOf(StoredMember member) => member.IsStarted ? Printable(member.Name) : $"{member.Id:x}";
+    private static string TitleOf(StoredMember member) => member.IsStarted ? TerminalText.Printable(member.Name) : $"{member.Id:x}";
 
     private static string Entries(ulong count) => count == 1 ? "1 entry" : $"{count} entries";
 }

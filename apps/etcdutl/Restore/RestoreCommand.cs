@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
@@ -105,10 +106,11 @@ internal static class RestoreCommand
             .Select(static old => old.Name).Except(cluster.PeerUrlsByName.Keys))
         {
             string add = member.ManagesCertificates ? $"invite {ShellWord.Quote(name)}" : "add --learner";
-            output.WriteLine($"  learner   {name} is left out. Stop it, move its data away, and add it again with `etcdctl member {add}`");
+            output.WriteLine(TerminalText.Printable(
+                $"  learner   {name} is left out. Stop it, move its data away, and add it again with `etcdctl member {add}`"));
         }
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
-            output.WriteLine(line);
+            output.WriteLine(TerminalText.Printable(line));
     }
 
     private static void CheckArguments(Invocation invocation)

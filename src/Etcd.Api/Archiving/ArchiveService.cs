@@ -3,6 +3,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Archive;
 using Etcd.Audit.Records;
+using Etcd.Foundation;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Archiving;
@@ -83,7 +84,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
             response.Problems.Add(new ArchiveFault
             {
                 Message = "there is no leader, so this member cannot tell what the archive has",
-                Fix = $"`etcdctl doctor` shows which members are missing; `etcdutl archive list {status.Url}` shows what can be restored",
+                Fix = $"`etcdctl doctor` shows which members are missing; `etcdutl archive list {PosixShell.Quote(status.Url)}` shows what can be restored",
             });
             return;
         }

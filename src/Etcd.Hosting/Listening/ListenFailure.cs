@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;
 
@@ -38,7 +39,7 @@ internal static class ListenFailure
     {
         string port = address[(address.LastIndexOf(':') + 1)..];
         if (reason is DirectoryNotFoundException)
-            return $"create it (mkdir -p {Path.GetDirectoryName(address)}), or choose another path with {flag}";
+            return $"create it (mkdir -p {PosixShell.Quote(Path.GetDirectoryName(address)!)}), or choose another path with {flag}";
         return (reason as SocketException)?.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse when isPath => $"stop the process that listens there, or choose another path with {flag}",

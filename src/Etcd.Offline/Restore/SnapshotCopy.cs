@@ -1,4 +1,5 @@
 using Etcd.Bolt;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Offline.Restore;
@@ -38,7 +39,7 @@ public static class SnapshotCopy
             throw new OfflineException(
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}",
                 "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead. "
-                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {snapshotPath}` copies what can be read");
+                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {PosixShell.Quote(snapshotPath)}` copies what can be read");
         }
     }
 }

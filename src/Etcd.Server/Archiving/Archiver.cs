@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -206,7 +207,7 @@ internal sealed class Archiver
                 $"check that the archive's volume is mounted on this machine, or copy the timeline back. {Otherwise}");
         }
         return timeline?.Damage is [var first, ..]
-            ? new(first.Message, $"`etcdutl archive verify {_store.Url}` lists all damage; put the objects back. {Otherwise}")
+            ? new(first.Message, $"`etcdutl archive verify {PosixShell.Quote(_store.Url)}` lists all damage; put the objects back. {Otherwise}")
             : null;
     }
 

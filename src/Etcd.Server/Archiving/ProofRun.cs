@@ -3,6 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -35,7 +36,7 @@ internal sealed class ProofRun(
 
     private string ScratchPath => Path.Combine(options.SnapDirectory, MemberLayout.ProofDatabase);
 
-    private string Elsewhere => $"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0";
+    private string Elsewhere => $"or run `etcdutl archive verify {PosixShell.Quote(store.Url)}` on another machine and set --archive-proof-interval=0";
 
     /// <summary>Returns without a result if the moment is unsuitable.</summary>
     public async Task RunAsync()

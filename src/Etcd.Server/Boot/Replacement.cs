@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Boot;
@@ -54,7 +55,7 @@ public static class Replacement
         options.Advice.AddAgain(options, [.. members.Where(member => member.Id != memberId)]);
 
     internal static string Restore(MemberOptions options) =>
-        $"restore this member from a backup (etcdutl restore {options.Archive.Store?.Url ?? "FILE"})";
+        $"restore this member from a backup (etcdutl restore {PosixShell.Quote(options.Archive.Store?.Url ?? "FILE")})";
 
     /// <summary>The start of a command line for these members.</summary>
     internal static string Etcdctl(MemberOptions options, StoredMember[] others)

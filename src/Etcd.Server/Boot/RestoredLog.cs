@@ -45,7 +45,8 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
         return new BootException(
             $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; "
             + "it would undo the restore",
-            $"move the old log away (mkdir {aside} && mv {folder}/*.wal {aside}) and start again; {then}");
+            $"move the old log away (mkdir {PosixShell.Quote(aside)} && mv {PosixShell.Quote(folder)}/*.wal {PosixShell.Quote(aside)}) "
+            + $"and start again; {then}");
     }
 
     /// <returns>Null unless the log is as a restore leaves it: a snapshot in term 1, and nothing after it.</returns>

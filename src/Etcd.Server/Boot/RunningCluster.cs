@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.GoText;
 using Etcd.Networking.Dns;
@@ -104,7 +105,7 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         {
             return found.Members.Any(member => member.Id == assigned) ? assigned : throw new BootException(
                 $"member {assigned:x} is not part of the running cluster",
-                $"it has been removed; get a new token for `etcd join`: etcdctl member invite {options.Name}");
+                $"it has been removed; get a new token for `etcd join`: etcdctl member invite {PosixShell.Quote(options.Name)}");
         }
         const string Fix = "list all members of the running cluster, and this one, in --initial-cluster with the peer URLs that `etcdctl member list` shows";
         string members = string.Join(' ', found.Members.Select(static member => $"{member.Id:x}=[{string.Join(' ', member.PeerUrls)}]"));

@@ -50,7 +50,8 @@ internal static class StartRejection
         (string usual, string wanted) = (StartSurvey.UsualLogDirectory(options), options.WalDirectory);
         return new BootException(
             HasNoLog(options),
-            $"its log is in {usual}: start without --wal-dir, or move it (mkdir -p {wanted} && mv {usual}/*.wal {wanted})");
+            $"its log is in {usual}: start without --wal-dir, or move it "
+                + $"(mkdir -p {PosixShell.Quote(wanted)} && mv {PosixShell.Quote(usual)}/*.wal {PosixShell.Quote(wanted)})");
     }
 
     private static string HasNoLog(MemberOptions options) =>

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 using Etcd.Server.Boot;
@@ -21,7 +22,7 @@ public class Advice
 
     /// <summary>How to replace a member of which only the name is known.</summary>
     public virtual string ReplaceByName(MemberOptions options) =>
-        $"run `etcdctl member replace {options.Name}` on another member, {MoveAway(options)}, and follow what that command prints";
+        $"run `etcdctl member replace {PosixShell.Quote(options.Name)}` on another member, {MoveAway(options)}, and follow what that command prints";
 
     /// <summary>How a member returns after its cluster has removed it.</summary>
     public virtual string AddAgain(MemberOptions options, StoredMember[] others) =>
@@ -34,7 +35,7 @@ public class Advice
         + "stop it and run `etcdutl recover --copy` with its settings; leave --copy out if all members have moved for good";
 
     /// <summary>How to get rid of a file or folder in the data directory.</summary>
-    public virtual string Delete(MemberOptions options, string path) => $"rm -r {path}";
+    public virtual string Delete(MemberOptions options, string path) => $"rm -r {PosixShell.Quote(path)}";
 
     /// <summary>Words the steps on the member's machine.</summary>
     public virtual Deployment Deployment => Deployment.Current;
@@ -65,7 +66,8 @@ public class Advice
         if (hasData)
         {
             yield return string.Join(" && ", new[] { options.MemberDirectory, Path.TrimEndingDirectorySeparator(options.WalDirectory) }
-                .Where(static folder => folder.Length > 0).Select(static folder => $"mv {folder} {folder}{MemberLayout.ReplacedSuffix}"));
+                .Where(static folder => folder.Length > 0)
+        .Select(static folder => $"mv {PosixShell.Quote(folder)} {PosixShell.Quote(folder + MemberLayout.ReplacedSuffix)}"));
         }
         IEnumerable<string> cluster = others
             .SelectMany(static other => other.PeerUrls.Select(url => $"{(other.Name.Length > 0 ? other.Name : $"{other.Id:x}")}={url}"))

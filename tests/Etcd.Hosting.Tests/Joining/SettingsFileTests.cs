@@ -19,6 +19,7 @@ public sealed class SettingsFileTests : IDisposable
     [InlineData("other-names:\n- x\n\n- y\nname: a\n", "other-names", null, "# other-names:\n# - x\n# \n# - y\nname: a\n")]
     [InlineData("environment:\n    AWS_A: x\n\nname: a\n", "AWS_B", "y", "environment:\n    AWS_A: x\n    AWS_B: 'y'\n\nname: a\n")]
     [InlineData("environment:\n# old\n  AWS_A: x\n", "AWS_A", "y", "environment:\n# old\n#   AWS_A: x\n  AWS_A: 'y'\n")]
+    [InlineData("", "cluster-name", "a\n\"\e", "cluster-name: \"a\\u000a\\u0022\\u001b\"\n")]
     [InlineData("", "peer-cert-file", "/p", "peer-transport-security:\n  cert-file: '/p'\n")]
     [InlineData("", "watch-progress-notify-interval", "5s", "watch-progress-notify-interval: 5000000000\n")]
     public void Yaml_Changed_KeepsEveryLine(string before, string name, string? value, string after) =>

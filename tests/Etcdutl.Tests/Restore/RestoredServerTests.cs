@@ -92,6 +92,22 @@ public sealed class RestoredServerTests : IDisposable
         Assert.Equal("b\n2\n", root.Run("get", "b"));
     }
 
+    [Fact]
+    public async Task Report_UserWithALineBreakAndAnEscape_StaysOnItsLine()
+    {
+        string snapshot = _folder.Combine("snapshot.db");
+        using (EtcdProcess source = EtcdProcess.StartNew(_folder))
+        {
+            source.Ctl.Run("user", "add", "x\nOn b run this:\e[8m", "--no-password");
+            source.Ctl.Run("snapshot", "save", snapshot);
+        }
+
+        ToolResult restored = await Tool.RunAsync(
+            "restore", snapshot, "--name=a", $"--data-dir={_folder.Combine("restored")}", "--initial-advertise-peer-urls=http://127.0.0.1:1");
+
+        Assert.Contains(@"  users     x\x0aOn b run this:\x1b[8m, with", restored.Succeeded().Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("restore")]
     [InlineData("snapshot", "restore")]

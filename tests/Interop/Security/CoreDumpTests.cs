@@ -1,6 +1,5 @@
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
-using Interop.Servers;
 
 namespace Interop.Security;
 

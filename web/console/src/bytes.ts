@@ -38,6 +38,10 @@ const escape = (character: string): string => (character < '\u0100' ? escapeByte
 /** A value as it is shown: lines and tabs stay, and whatever else cannot be seen is escaped. */
 export const showLines = (text: string): string => text.replace(invisible, (character) => ('\n\t'.includes(character) ? character : escape(character)));
 
+/** The name of a user or role as it is shown. A page would also hide a blank at either end, or a second one in a row. */
+export const showName = (name: string): string =>
+  name.replaceAll('\\', escape).replace(invisible, escape).replace(/^ | $|(?<= ) /g, escape);
+
 const longestKey = 1000;
 
 /** A key as it is shown: text, with escapes for whatever cannot be seen. */

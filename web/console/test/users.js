@@ -13,9 +13,12 @@ await part('security: editing users and roles', {}, async (page) => {
   const fill = (label, text) => page.getByRole('dialog').getByLabel(label, { exact: true }).fill(text);
   const permissions = async () => JSON.stringify((await call('auth/role/get', { role: 'ops' }, server, root)).perm);
 
+  await call('auth/user/add', { name: 'root\n', options: { no_password: true } }, server, root);
   await open(page, 'security', server);
   await logIn(page, 'root');
   await page.locator('#roles').waitFor();
+  expect(await page.getByRole('rowheader', { name: 'root\\x0a', exact: true }).count(), 1, 'users with a line break');
+  await call('auth/user/delete', { name: 'root\n' }, server, root);
   expect(await page.getByRole('button', { name: /^(Edit|New)/ }).count(), 0, 'buttons without the switch');
   await page.getByLabel('allow changes').check();
   await press(page, 'New role…');

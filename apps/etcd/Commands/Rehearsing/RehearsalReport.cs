@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 
 namespace Etcd.App.Commands.Rehearsing;
 
@@ -48,7 +49,7 @@ internal sealed class RehearsalReport
         foreach ((string step, Outcome outcome, string what, string fix) in _lines)
         {
             // Names come from the cluster, and a terminal obeys control characters.
-            string printable = string.Concat(what.Select(static each => char.IsControl(each) ? ' ' : each));
+            string printable = TerminalText.Printable(what);
             text.Append(step.PadRight(10)).Append(NameOf(outcome).PadRight(12)).AppendLine(printable);
             if (fix.Length > 0)
                 text.Append(' ', 22).Append("fix: ").AppendLine(fix);

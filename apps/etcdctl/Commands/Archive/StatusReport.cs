@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Archiving;
@@ -109,7 +110,7 @@ internal sealed class StatusReport
 
         // The texts come from the cluster, and a terminal obeys control characters.
         void Line(string name, string value) =>
-            text.Append(name.PadRight(9)).AppendJoin("", value.Select(static letter => char.IsControl(letter) ? '�' : letter))
+            text.Append(name.PadRight(9)).Append(TerminalText.Printable(value))
                 .Append('\n');
 
         string Time(long milliseconds) => zone.Print(DateTimeOffset.FromUnixTimeMilliseconds(milliseconds));

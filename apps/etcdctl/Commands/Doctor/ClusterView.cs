@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net.Security;
 using System.Text;
 using System.Text.Json;
@@ -93,10 +92,6 @@ internal sealed class ClusterView : IDisposable
         }
         return Encoding.UTF8.GetString(text.ToArray()) + "\n";
     }
-
-    /// <summary>Names come from the cluster, and a terminal obeys control characters and those that change the direction of text.</summary>
-    public static string Printable(string text) => string.Concat(text.Select(static character =>
-        char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format ? '�' : character));
 
     public void Dispose()
     {

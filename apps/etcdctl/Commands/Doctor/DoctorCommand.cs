@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Moving;
@@ -89,9 +90,9 @@ internal static class DoctorCommand
         }));
         // Scripts read standard output and the exit code, and an open cluster can be healthy.
         if (open is not null && !invocation.WritesJson)
-            invocation.Terminal.Error.WriteLine(Printable($"open to all: {open}; see etcdctl doctor --security"));
+            invocation.Terminal.Error.WriteLine(TerminalText.Printable($"open to all: {open}; see etcdctl doctor --security"));
         foreach (string gap in invocation.WritesJson ? [] : diagnosis.NotChecked)
-            invocation.Terminal.Error.WriteLine(Printable($"not checked: {gap}"));
+            invocation.Terminal.Error.WriteLine(TerminalText.Printable($"not checked: {gap}"));
         invocation.End(diagnosis switch
         {
             { IsHealthy: true } => CommandOutcome.Done,
@@ -131,7 +132,7 @@ internal static class DoctorCommand
     private static string ToText(Diagnosis diagnosis)
     {
         if (diagnosis.Findings.Count == 0)
-            return Printable(diagnosis.Headline) + "\n";
+            return TerminalText.Printable(diagnosis.Headline) + "\n";
         var text = new StringBuilder();
         foreach (Finding finding in diagnosis.Findings)
         {
@@ -140,11 +141,11 @@ internal static class DoctorCommand
                 : "";
             string where = finding.Machine.Length > 0 ? $"on {finding.Machine}: " : "";
             string severity = finding.Severity == Severity.Error ? "error" : "warning";
-            text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{Printable(finding.What)}{since}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{TerminalText.Printable(finding.What)}{since}\n");
             if (finding.Fix.Length > 0)
-                text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {Printable(finding.Fix)}\n");
+                text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {TerminalText.Printable(finding.Fix)}\n");
             if (finding.Command.Length > 0)
-                text.Append(CultureInfo.InvariantCulture, $"{"",-9}{Printable(where)}{Printable(finding.Command)}\n");
+                text.Append(CultureInfo.InvariantCulture, $"{"",-9}{TerminalText.Printable(where)}{TerminalText.Printable(finding.Command)}\n");
         }
         return text.ToString();
     }

@@ -1,3 +1,4 @@
+using Etcd.Cli.Text;
 using Etcd.Doctor.Moving;
 
 namespace Etcdctl.Commands.Doctor;
@@ -20,6 +21,6 @@ internal static class MoveText
             lines.Add(("moved", $"this server already runs on {string.Join(", ", report.Moved)}"));
         lines.AddRange(report.NotSeen.Select(static text => ("not seen", text)));
         lines.AddRange(report.Gaps.Select(static text => ("incomplete", text)));
-        return string.Concat(lines.Select(static line => $"{line.Label,-12}{ClusterView.Printable(line.Text)}\n"));
+        return string.Concat(lines.Select(static line => $"{line.Label,-12}{TerminalText.Printable(line.Text)}\n"));
     }
 }

@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Stopping;
 using Etcdctl.Cli;
@@ -39,7 +40,7 @@ internal static class OkToStopCommand
         string[] names = [.. invocation.Arguments];
         StopVerdict verdict = await survey.AskAsync(facts => [.. names.Select(name => Find(name, facts))], invocation.Interrupted);
         invocation.Report(
-            () => Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n",
+            () => TerminalText.Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n",
             () => ToJson(json =>
             {
                 json.WriteBoolean("ok", verdict.IsOk);
@@ -53,6 +54,6 @@ internal static class OkToStopCommand
     {
         (ulong, string)[] listed = [.. facts.Members.Where(static one => one.PeerUrls.Count > 0).Select(static one => (one.Id, one.Name))];
         return MemberArgument.Find(word, listed) ?? throw Invocation.BadArguments(
-            Printable($"there is no member \"{word}\"; the members are {MemberArgument.Describe(listed)}"));
+            TerminalText.Printable($"there is no member \"{word}\"; the members are {MemberArgument.Describe(listed)}"));
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Cli.Text;
 using Etcd.Doctor.Security;
 
 namespace Etcdctl.Commands.Doctor;
@@ -50,5 +51,5 @@ internal sealed class SecurityText
             Line("", "  " + fix.Command);
     }
 
-    private void Line(string head, string text) => _text.Append(head.PadRight(Indent)).Append(ClusterView.Printable(text)).Append('\n');
+    private void Line(string head, string text) => _text.Append(head.PadRight(Indent)).Append(TerminalText.Printable(text)).Append('\n');
 }

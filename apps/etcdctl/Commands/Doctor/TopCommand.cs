@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Doctor.Reading;
 using Etcd.Doctor.Traffic;
 using Etcd.Protocol.Traffic;
@@ -64,7 +65,7 @@ internal static class TopCommand
 
     private static IEnumerable<string> Reasons(TrafficReport report) => report.Missing
         .GroupBy(static one => one.Reason, static one => one.Member, StringComparer.Ordinal)
-        .Select(static same => ClusterView.Printable($"{string.Join(", ", same)}: {same.Key}"));
+        .Select(static same => TerminalText.Printable($"{string.Join(", ", same)}: {same.Key}"));
 
     private static TopRequest RequestOf(FlagSet flags) => new()
     {

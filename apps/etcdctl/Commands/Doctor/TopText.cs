@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Etcd.Cli.Text;
 using Etcd.Doctor.Traffic;
 using Etcd.Protocol.Traffic;
 
@@ -13,7 +13,7 @@ internal static class TopText
     {
         double seconds = report.Request.DurationMs / 1000.0;
         var text = new StringBuilder();
-        string members = ClusterView.Printable(string.Join(", ", report.Members));
+        string members = TerminalText.Printable(string.Join(", ", report.Members));
         text.Append(CultureInfo.InvariantCulture, $"Per second, over {seconds} s, on {members}\n");
         Table("", [new RankedName { Usage = report.Total }], "total");
         Table("USER", report.Users, "(no user)");
@@ -29,7 +29,7 @@ internal static class TopText
             {
                 Usage usage = row.Usage;
                 long[] figures = [usage.Reads + usage.Writes, usage.Reads, usage.Writes, usage.Rejected, usage.Bytes, row.Error];
-                text.Append(Line(figures.Select(figure => Rate(figure / seconds)), row.Name.IsEmpty ? nameless : Escaped(row.Name.Span)));
+                text.Append(Line(figures.Select(figure => Rate(figure / seconds)), row.Name.IsEmpty ? nameless : TerminalText.Name(row.Name.Span)));
             }
         }
     }
@@ -38,19 +38,4 @@ internal static class TopText
         $"{string.Join(' ', figures.Select(static figure => figure.PadLeft(9)))}  {name}".TrimEnd() + "\n";
 
     private static string Rate(double rate) => rate.ToString(rate < 10 ? "0.##" : "0", CultureInfo.InvariantCulture);
-
-    /// <summary>Clients choose these names. Bytes that are not printable text become <c>\xNN</c>.</summary>
-    private static string Escaped(ReadOnlySpan<byte> name)
-    {
-        var text = new StringBuilder();
-        while (!name.IsEmpty)
-        {
-            bool isPrintable = Rune.DecodeFromUtf8(name, out Rune rune, out int bytes) == OperationStatus.Done && rune.Value != '\\'
-                && Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.Format
-                    or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
-            text.Append(isPrintable ? rune.ToString() : string.Concat(name[..bytes].ToArray().Select(static one => $"\\x{one:x2}")));
-            name = name[bytes..];
-        }
-        return text.ToString();
-    }
 }

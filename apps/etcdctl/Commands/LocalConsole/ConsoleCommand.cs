@@ -1,7 +1,7 @@
 using System.Net;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcdctl.Cli;
-using Etcdctl.Commands.Doctor;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Commands.LocalConsole;
@@ -39,7 +39,7 @@ internal static class ConsoleCommand
         Visit visit = await FindAsync(upstream, invocation.Interrupted);
 
         var access = new PageAccess(listener.Port, next => Tell(invocation, next, $"A tab has opened. For another one:\n  {next}"));
-        string user = visit.User.Length > 0 ? $", as {ClusterView.Printable(visit.User)}" : "";
+        string user = visit.User.Length > 0 ? $", as {TerminalText.Printable(visit.User)}" : "";
         Tell(invocation, access.Address, $"""
             The console of {visit.Link.Endpoint}{user}. Ctrl-C ends it.
             Paste this address into a browser; it works once:

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { type Access, type Permission, readAccess } from '../access';
-import { type Bytes, fromBase64, fromText } from '../bytes';
+import { type Bytes, fromBase64, fromText, showName } from '../bytes';
 import { useChanges } from '../parts/Changes';
 import { PermissionText } from '../parts/PermissionText';
 import { Problem } from '../parts/Problem';
@@ -43,8 +43,8 @@ function Users({ access, onEdit }: TableProps) {
       <Table columns={['User', 'Roles', 'May', ...(onEdit ? ['Change'] : [])]}>
         {access.users.map(({ name, roles }) => (
           <tr key={name}>
-            <th scope="row">{name}</th>
-            <td>{roles.join(', ') || <span class="faint">none</span>}</td>
+            <th scope="row">{showName(name)}</th>
+            <td>{roles.map(showName).join(', ') || <span class="faint">none</span>}</td>
             <td><Rights access={access} roles={roles} /></td>
             {onEdit && <td><EditButton subject={{ kind: 'user', name }} onEdit={onEdit} /></td>}
           </tr>
@@ -56,14 +56,14 @@ function Users({ access, onEdit }: TableProps) {
 }
 
 function Roles({ access, onEdit }: TableProps) {
-  const holdersOf = (role: string) => access.users.filter((user) => user.roles.includes(role)).map((user) => user.name);
+  const holdersOf = (role: string) => access.users.filter((user) => user.roles.includes(role)).map((user) => showName(user.name));
   return (
     <section aria-labelledby="roles">
       <h2 id="roles">{access.isPartial ? 'Your roles' : 'Roles'}</h2>
       <Table columns={['Role', 'Users', 'May', ...(onEdit ? ['Change'] : [])]}>
         {[...access.roles.keys()].map((name) => (
           <tr key={name}>
-            <th scope="row">{name}</th>
+            <th scope="row">{showName(name)}</th>
             <td>{holdersOf(name).join(', ') || <span class="faint">none</span>}</td>
             <td>{name === 'etcd:certificates' ? 'stores the list of certified keys' : <Rights access={access} roles={[name]} />}</td>
             {onEdit && <td>{name === 'root' ? 'built in' : <EditButton subject={{ kind: 'role', name }} onEdit={onEdit} />}</td>}
@@ -76,7 +76,7 @@ function Roles({ access, onEdit }: TableProps) {
 }
 
 function EditButton({ subject, onEdit }: { subject: Subject; onEdit: (subject: Subject) => void }) {
-  return <button type="button" aria-label={`Edit the ${subject.kind} ${subject.name}`} onClick={() => onEdit(subject)}>Edit…</button>;
+  return <button type="button" aria-label={`Edit the ${subject.kind} ${showName(subject.name ?? '')}`} onClick={() => onEdit(subject)}>Edit…</button>;
 }
 
 function Rights({ access, roles }: { access: Access; roles: string[] }) {
@@ -106,7 +106,7 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
       What may
       <select value={user} onChange={(event) => ask({ user: event.currentTarget.value })} aria-label="User">
         {access.users.map((one) => (
-          <option key={one.name} value={one.name}>{one.name}</option>
+          <option key={one.name} value={one.name}>{showName(one.name)}</option>
         ))}
       </select>
       do with
@@ -124,7 +124,7 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
           <span class="faint">
             {isRoot
               ? 'with the role root'
-              : reasons.length ? `with the role ${[...new Set(reasons.map((reason) => reason.role))].join(', ')}`
+              : reasons.length ? `with the role ${[...new Set(reasons.map((reason) => showName(reason.role)))].join(', ')}`
               : 'no role mentions this key'}
             {!access.isOn && ', once authentication is on'}
           </span>

@@ -1,4 +1,5 @@
 import type { Access } from '../../access';
+import { showName } from '../../bytes';
 import { EditDialog } from './EditDialog';
 import { NewRole, RoleForms } from './RoleForms';
 import { NewUser, UserForms } from './UserForms';
@@ -20,7 +21,7 @@ export function AccessEditor({ access, subject: { kind, name }, onSubject, onCha
   const [New, Forms] = kind === 'user' ? [NewUser, UserForms] : [NewRole, RoleForms];
   const close = () => onSubject(null);
   return (
-    <EditDialog title={name === undefined ? `New ${kind}` : `The ${kind} ${name}`} onChange={onChange} onClose={close}>
+    <EditDialog title={name === undefined ? `New ${kind}` : `The ${kind} ${showName(name)}`} onChange={onChange} onClose={close}>
       {(propose) =>
         name === undefined ? (
           <New propose={propose} onAdded={(added) => onSubject({ kind, name: added })} />

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Access } from '../../access';
 import { addUser, changePassword, deleteUser, grantRole, revokeRole } from '../../accessEdits';
+import { showName } from '../../bytes';
 import { type Propose, withFields } from './EditDialog';
 
 export function NewUser({ propose, onAdded }: { propose: Propose; onAdded: (name: string) => void }) {
@@ -34,7 +35,7 @@ export function UserForms({ access, name, propose, onDeleted }: { access: Access
       <ul class="granted">
         {roles.map((role) => (
           <li key={role}>
-            {role}
+            {showName(role)}
             {!(isKept && role === 'root') && (
               <button type="button" aria-label={`Revoke ${role}`} onClick={() => propose(revokeRole(access, name, role))}>Revoke…</button>
             )}
@@ -46,7 +47,7 @@ export function UserForms({ access, name, propose, onDeleted }: { access: Access
         <form class="actions" onSubmit={withFields((field) => propose(grantRole(name, field('role'))))}>
           <select name="role" aria-label="Role to grant" required>
             <option value="">Choose a role</option>
-            {others.map((role) => <option key={role} value={role}>{role}</option>)}
+            {others.map((role) => <option key={role} value={role}>{showName(role)}</option>)}
           </select>
           <button>Grant…</button>
         </form>

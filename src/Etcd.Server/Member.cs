@@ -234,7 +234,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Tokens = tokens.CreateDirectory(
             new AppliedLogins(() => _rooms.Auth.Current.Revision, () => _applied.Index, ReadBarrierAsync, options.RequestTimeout)
             {
-                PasswordHashOf = name => _rooms.Auth.Current.PasswordHashOf(name),
+                Users = () => _rooms.Auth.Current,
             });
 
         // The periodic jobs and the health checks.

@@ -90,9 +90,11 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
     /// <summary>The hash has a secret salt, so its digest does not help to guess the password.</summary>
     private static string DigestOf(ByteString passwordHash) => Base64Url.EncodeToString(SHA256.HashData(passwordHash.Span).AsSpan(0, 12));
 
-    /// <summary>Only a member that has applied more than the login knew can tell.</summary>
-    private bool IsOfFormerPassword(Claims claims) => claims.Login is not null && claims.Revision < _logins?.AuthRevision()
-        && (_logins.PasswordHashOf(claims.UserName) is not { } hash || DigestOf(hash) != claims.Login);
+    /// <summary>Only a member that has applied more than the login knew can tell. Another digest alone does not show a new password,
+    /// because each member of Go's 3.4 has drawn its own salt.</summary>
+    private bool IsOfFormerPassword(Claims claims) => claims.Login is not null && _logins?.Users?.Invoke() is { } users
+        && claims.Revision < users.Revision && !users.HasKeptPassword(claims.UserName, claims.Revision)
+        && (users.PasswordHashOf(claims.UserName) is not { } hash || DigestOf(hash) != claims.Login);
 
     private Claims? Verify(string token)
     {

@@ -1,6 +1,5 @@
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
-using Google.Protobuf;
 
 namespace Etcd.Server.Tokens;
 
@@ -11,8 +10,8 @@ namespace Etcd.Server.Tokens;
 internal sealed record AppliedLogins(
     Func<ulong> AuthRevision, Func<ulong> AppliedIndex, Func<CancellationToken, ValueTask> ReadBarrier, TimeSpan Patience)
 {
-    /// <summary>Gives null for a user who does not exist.</summary>
-    public Func<string, ByteString?> PasswordHashOf { get; init; } = static _ => null;
+    /// <summary>The users in force, for the passwords of signed tokens.</summary>
+    public Func<AuthView>? Users { get; init; }
 }
 
 /// <summary>Looks simple tokens up for the API. Such a token names the log index of its login, so that it works on every member as

@@ -68,7 +68,7 @@ public sealed class AuthStore
         AuthView stored = AuthRecords.Load(_backend);
         Bytes = stored.Users.Values.Sum(BytesOf) + stored.Roles.Values.Sum(BytesOf);
         _isRevisionStored = stored.Revision > 0;
-        return _isRevisionStored ? stored : stored.With(revision: 1);
+        return (_isRevisionStored ? stored : stored.With(revision: 1)).AsLoaded();
     }
 
     /// <summary>Writes the start revision of a new database; to be called inside the first entry that is applied to it.</summary>
@@ -140,7 +140,7 @@ public sealed class AuthStore
         AuthRecords.Delete(_backend, user);
         Bytes -= BytesOf(user);
         _tokens.InvalidateUser(name);
-        Commit(_current.With(users: _current.Users.Remove(name)));
+        Commit(_current.WithUser(name, user: null));
         return null;
     }
 
@@ -314,7 +314,7 @@ public sealed class AuthStore
         AuthRecords.Store(_backend, user);
         string name = user.Name.ToStringUtf8();
         Bytes += BytesOf(user) - BytesOf(_current.Users.GetValueOrDefault(name));
-        Commit(_current.With(users: _current.Users.SetItem(name, user)));
+        Commit(_current.WithUser(name, user));
     }
 
     private void CommitRole(Role role)
@@ -334,7 +334,9 @@ public sealed class AuthStore
 
     private void Show(AuthView next)
     {
+        FailPoint.Reach("authBeforePublish");
         _current = next;
+        FailPoint.Reach("authAfterPublish");
         Changed?.Invoke();
     }
 }

@@ -36,6 +36,12 @@ public sealed class AuthView
     /// <summary>By name in byte-wise order. The messages are shared: do not change them.</summary>
     public ImmutableSortedDictionary<string, Role> Roles { get; }
 
+    /// <summary>The revision at which this member has read its users from the database. It does not know what changed before.</summary>
+    private ulong LoadedAt { get; init; }
+
+    /// <summary>The revision that has stored each user's password hash, if that came after <see cref="LoadedAt"/>.</summary>
+    private ImmutableDictionary<string, ulong> PasswordsSetAt { get; init; } = [];
+
     internal static AuthView Empty { get; } = new(
         enabled: false,
         revision: 0,
@@ -91,6 +97,11 @@ public sealed class AuthView
     /// <returns>Null if there is no such user; empty for one without a password.</returns>
     public ByteString? PasswordHashOf(string userName) => Users.TryGetValue(userName, out User? user) ? user.Password : null;
 
+    /// <summary>Whether this member has seen a user keep one password from a revision until now. Unlike the hashes, whose salts differ
+    /// after Go's 3.4, a revision means the same on every member.</summary>
+    public bool HasKeptPassword(string userName, ulong sinceRevision) =>
+        Users.ContainsKey(userName) && PasswordsSetAt.GetValueOrDefault(userName, LoadedAt) <= sinceRevision;
+
     /// <summary>Compares a password with the stored hash; takes long on purpose, never on the apply thread.</summary>
     public EtcdError? CheckPassword(string userName, string password)
     {
@@ -104,7 +115,24 @@ public sealed class AuthView
     }
 
     internal AuthView With(bool? enabled = null, ulong? revision = null, ImmutableSortedDictionary<string, User>? users = null, ImmutableSortedDictionary<string, Role>? roles = null) =>
-        new(enabled ?? Enabled, revision ?? Revision, users ?? Users, roles ?? Roles);
+        new(enabled ?? Enabled, revision ?? Revision, users ?? Users, roles ?? Roles)
+        {
+            LoadedAt = LoadedAt,
+            PasswordsSetAt = PasswordsSetAt,
+        };
+
+    /// <summary>Marks a view that comes from the database.</summary>
+    internal AuthView AsLoaded() => new(Enabled, Revision, Users, Roles) { LoadedAt = Revision };
+
+    /// <summary>Adds, replaces or removes a user, for the next revision.</summary>
+    internal AuthView WithUser(string name, User? user) =>
+        new(Enabled, Revision, user is null ? Users.Remove(name) : Users.SetItem(name, user), Roles)
+        {
+            LoadedAt = LoadedAt,
+            PasswordsSetAt = user is null ? PasswordsSetAt.Remove(name)
+                : user.Password == PasswordHashOf(name) ? PasswordsSetAt
+                : PasswordsSetAt.SetItem(name, Revision + 1),
+        };
 
     internal static bool HasRootRole(User user) => user.Roles.Contains(Root);
 

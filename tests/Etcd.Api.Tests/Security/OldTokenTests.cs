@@ -57,6 +57,21 @@ public sealed class OldTokenTests : IDisposable
         Assert.Contains(EtcdError.AuthOldRevision.Message, next.CancelReason, StringComparison.Ordinal);
     }
 
+    /// <summary>Each member of Go's 3.4 hashes a password with a salt of its own, as these two servers do.</summary>
+    [Theory]
+    [InlineData("root", true)]
+    [InlineData("ann", false)]
+    public async Task SignedToken_AtAMemberWithAnotherSalt_EndsOnlyWithItsOwnPassword(string changed, bool isServed)
+    {
+        await using SecuredServer issuer = await StartAsync(), other = await StartAsync();
+
+        await other.ManageAsync("UserChangePassword", new AuthUserChangePasswordRequest { Name = changed, Password = "other" });
+
+        Assert.Equal(
+            isServed ? GrpcStatus.Ok : EtcdError.AuthOldRevision,
+            await other.Client.StatusAsync(SecuredServer.Auth + "UserGet", new AuthUserGetRequest { Name = "ann" }, issuer.Ann));
+    }
+
     private Task<SecuredServer> StartAsync()
     {
         File.WriteAllText(_folder.Combine("secret"), new string('s', 32));

@@ -51,6 +51,26 @@ public sealed class AuthStoreTests
         Assert.True(Bcrypt.Verify(hash, "bobpw"));
     }
 
+    [Fact]
+    public void HasKeptPassword_KnowsOnlyWhatThisStoreHasApplied()
+    {
+        Assert.Null(AddUser("bob", password: "old"));
+        ulong login = _auth.Current.Revision;
+        Assert.Null(_auth.GrantRole("bob", "root"));
+        Assert.True(_auth.Current.HasKeptPassword("bob", login));
+        Assert.False(_auth.Current.HasKeptPassword("bob", login - 1));
+
+        _auth.Reload();
+        Assert.False(_auth.Current.HasKeptPassword("bob", login));
+
+        login = _auth.Current.Revision;
+        Assert.True(_auth.Current.HasKeptPassword("bob", login));
+        Assert.Null(_auth.DeleteUser("bob"));
+        Assert.False(_auth.Current.HasKeptPassword("bob", login));
+        Assert.Null(AddUser("bob", password: "old"));
+        Assert.False(_auth.Current.HasKeptPassword("bob", login));
+    }
+
     /// <summary>A watch that is opened in between would belong to the new password, and outlive the old one.</summary>
     [Theory]
     [InlineData(true)]

@@ -6,7 +6,8 @@ internal static class FailPointNames
     public static IReadOnlyList<string> All { get; } =
     [
         "afterCommit", "afterIsMemberExist", "afterStartDBTxn", "afterWritebackBuf", "applyAfterOpenSnapshot",
-        "applyBeforeOpenSnapshot", "applyEntryError", "beforeApplyOneConfChange", "beforeApplyOneEntryNormal", "beforeBucketPut",
+        "applyBeforeOpenSnapshot", "applyEntryError", "authAfterPublish", "authAfterReadCheck", "authBeforePublish",
+        "beforeApplyOneConfChange", "beforeApplyOneEntryNormal", "beforeBucketPut",
         "beforeCheckpointInLeaseRenew", "beforeCommit", "beforeLookupWhenForwardLeaseTimeToLive", "beforeLookupWhenLeaseTimeToLive",
         "beforePublishing", "beforeRangeStreamChunk", "beforeSendWatchResponse", "beforeServeHTTPLeaseRenew", "beforeStartDBTxn",
         "beforeSyncDataPages", "beforeSyncMetaPage", "beforeWriteMetaError", "beforeWritebackBuf", "commitAfterPreCommitHook",

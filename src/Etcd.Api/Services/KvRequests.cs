@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -121,11 +122,9 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             return FinishRangeAsync(call, request, barrier, caller: null, range.RangeEnd.IsEmpty, isLong);
         if (!caller.IsCompletedSuccessfully || isLong)
             return FinishRangeAsync(call, request, barrier, caller, range.RangeEnd.IsEmpty, isLong);
-        Identity identity = view.Enabled ? caller.Result : Identity.None;
-        return new ValueTask<RangeOutcome>(
-            view.Enabled && view.CheckRead(identity, range.Key, range.RangeEnd) is { } denied
-                ? new RangeOutcome(denied, null)
-                : Open(request, view, identity));
+        return view.Enabled && view.CheckRead(caller.Result, range.Key, range.RangeEnd) is { } denied
+            ? new ValueTask<RangeOutcome>(new RangeOutcome(denied, null))
+            : OpenAsync(call, request, view);
     }
 
     /// <param name="caller">The identity lookup, if it has started; null if the barrier was closed, as the identity may change until it
@@ -146,19 +145,25 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         Identity identity = await callers.ResolveAsync(call, view);
         return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied
             ? new RangeOutcome(denied, null)
-            : Open(request, view, identity) with { OpenedAt = openedAt };
+            : (await OpenAsync(call, request, view)) with { OpenedAt = openedAt };
     }
 
-    private RangeOutcome Open(ReadOnlyMemory<byte> request, AuthView checkedAgainst, Identity identity)
+    private ValueTask<RangeOutcome> OpenAsync(ServerCall call, ReadOnlyMemory<byte> request, AuthView checkedAgainst)
     {
+        FailPoint.Reach("authAfterReadCheck");
         if (member.Kv.Range(request.Span, out RangeReply? reply) is { } rejection)
-            return new RangeOutcome(rejection, null);
-        // If the auth store changed after the permission check, check again, so that outdated permissions never release data.
-        AuthView now = member.Auth.Current;
-        if (now.Revision == checkedAgainst.Revision || (now.Enabled && KeyPermissions.CheckRange(now, identity, request.Span) is null))
+            return new(new RangeOutcome(rejection, null));
+        return ReferenceEquals(member.Auth.Current, checkedAgainst)
+            ? new(new RangeOutcome(null, reply))
+            : ConfirmAsync(call, request, reply!);
+    }
+
+    private async ValueTask<RangeOutcome> ConfirmAsync(ServerCall call, ReadOnlyMemory<byte> request, RangeReply reply)
+    {
+        if (await ReadRights.RecheckAsync(member, callers, call, RequestOpKind.Range, request) is not { } denied)
             return new RangeOutcome(null, reply);
-        reply!.Dispose();
-        return new RangeOutcome(EtcdError.AuthOldRevision, null);
+        reply.Dispose();
+        return new RangeOutcome(denied, null);
     }
 
     private async ValueTask<ApplyResult> ReadOnlyTxnAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong)
@@ -189,12 +194,13 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         Identity identity = await callers.ResolveAsync(call, view);
         if (view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } denied)
             return ApplyResult.Refused(denied);
+        FailPoint.Reach("authAfterReadCheck");
         ApplyResult result = member.Kv.ReadOnlyTxn(request.Span);
         AuthView now = member.Auth.Current;
-        if (now.Revision == view.Revision || (now.Enabled && KeyPermissions.CheckTxn(now, identity, request.Span, member.Leases) is null))
+        if (ReferenceEquals(now, view) || await ReadRights.RecheckAsync(member, callers, call, RequestOpKind.Txn, request) is not { } lost)
             return result;
         result.Large?.Dispose();
-        return ApplyResult.Refused(EtcdError.AuthOldRevision);
+        return ApplyResult.Refused(lost);
     }
 
     private static ValueTask<ApplyResult> Rejected(EtcdError rejection) => new(ApplyResult.Refused(rejection));

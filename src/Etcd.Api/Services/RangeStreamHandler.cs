@@ -35,9 +35,13 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
                 return problem;
             using (chunk)
             {
-                // As for Range: permissions that were checked against an older auth store must not let anything out.
-                if (member.Auth.Current.Revision != view.Revision)
-                    return EtcdError.AuthOldRevision;
+                AuthView now = member.Auth.Current;
+                if (!ReferenceEquals(now, view)
+                    && await ReadRights.RecheckAsync(member, callers, call, RequestOpKind.Range, call.Message) is { } lost)
+                {
+                    return lost;
+                }
+                view = now;
                 if (chunk!.BodyBytes > int.MaxValue - (2 * ResponseHeaders.MaxBytes))
                     return CallStatus.ResponseTooLarge(chunk.BodyBytes);
                 if (await sender.SendAsync(call, chunk, () => Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)

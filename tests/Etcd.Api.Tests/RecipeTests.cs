@@ -235,6 +235,39 @@ public sealed class RecipeTests(ServerFixture fixture) : IClassFixture<ServerFix
         });
     }
 
+    [Theory]
+    [InlineData("UserChangePassword", "ann", false)]
+    [InlineData("UserRevokeRole", "ann", false)]
+    [InlineData("UserChangePassword", "bob", true)]
+    public async Task LeaseOfACall_IsRenewedOnlyWhileItsCallerMay(string change, string user, bool isRenewed)
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync();
+        await server.ManageAsync("UserAdd", new AuthUserAddRequest { Name = "bob", Password = "bobpw" });
+        (var clock, int renewals, int checks) = (new FakeTimeProvider(), 0, 0);
+        IMember member = InterceptedMember.Wrap(
+            server.Server.Member, nameof(IMember.RenewLeaseAsync), _ => new ValueTask<long>(Interlocked.Increment(ref renewals)));
+        member = InterceptedMember.Wrap(member, $"get_{nameof(IMember.Auth)}", real =>
+        {
+            Interlocked.Increment(ref checks);
+            return real.Auth;
+        });
+        var call = new GateCall(LockPath, MethodKind.Unary, request: null, server.Ann);
+        await using CallSession session = await CallSession.OpenAsync(member, new Callers(member), call, leaseId: 0, clock);
+        await server.Client.CallAsync<PutResponse>(PutPath, Put("app/a", lease: session.LeaseId), server.Root);
+
+        await server.ManageAsync(change, change == "UserRevokeRole"
+            ? new AuthUserRevokeRoleRequest { Name = user, Role = "app" }
+            : new AuthUserChangePasswordRequest { Name = user, Password = "other" });
+        checks = 0;
+        await Wait.UntilAsync(() =>
+        {
+            clock.Advance(TimeSpan.FromSeconds(20));
+            return Volatile.Read(ref renewals) > 0 || Volatile.Read(ref checks) > 2;
+        });
+
+        Assert.Equal(isRenewed, renewals > 0);
+    }
+
     private static async Task<string> NextAsync(IStreamCall<IMessage, LeaderResponse> observing) =>
         (await observing.ReadAsync(CancellationToken.None))!.Kv.Value.ToStringUtf8();
 

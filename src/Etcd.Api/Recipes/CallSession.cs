@@ -1,15 +1,17 @@
 using Etcd.Api.Pipeline;
+using Etcd.Api.Watching;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
+using Etcd.Store.Auth;
 using Google.Protobuf;
 
 namespace Etcd.Api.Recipes;
 
 /// <summary>The lease of a lock or candidacy: the client's own, or one of 60 seconds that is renewed while the call runs
-/// and expires after it.</summary>
+/// and its caller has the right to that.</summary>
 internal sealed class CallSession : IAsyncDisposable
 {
     private const long TtlSeconds = 60;
@@ -17,6 +19,9 @@ internal sealed class CallSession : IAsyncDisposable
 
     private readonly CancellationTokenSource _ending = new();
     private Task _renewing = Task.CompletedTask;
+
+    /// <summary>Null until the caller has been found with authentication on.</summary>
+    private WatchOwner? _owner;
 
     private CallSession(long leaseId) => LeaseId = leaseId;
 
@@ -27,12 +32,13 @@ internal sealed class CallSession : IAsyncDisposable
     {
         if (leaseId != 0)
             return new CallSession(leaseId);
+        Identified caller = await WatchOwner.IdentifyAsync(member, callers, call);
         var grant = new LeaseGrantRequest { ID = member.NextLeaseId(), TTL = TtlSeconds };
         ApplyResult granted = await callers.ProposeAsync(call, RequestKind.LeaseGrant, grant.ToByteArray());
         if (granted.Error is { } refusal)
             throw new EtcdException(refusal);
-        var session = new CallSession(grant.ID);
-        session._renewing = session.RenewAsync(member, clock);
+        var session = new CallSession(grant.ID) { _owner = caller.Owner };
+        session._renewing = session.RenewAsync(member, callers, call, clock);
         return session;
     }
 
@@ -43,14 +49,26 @@ internal sealed class CallSession : IAsyncDisposable
         _ending.Dispose();
     }
 
-    private async Task RenewAsync(IMember member, TimeProvider clock)
+    /// <summary>Asks for the right that a keep-alive needs. Like a watch, the session outlasts its token, but not its password.</summary>
+    private async ValueTask<bool> MayRenewAsync(IMember member, Callers callers, ServerCall call)
+    {
+        if (_owner is null && await WatchOwner.IdentifyAsync(member, callers, call) is { IsOutdated: false } caller)
+            _owner = caller.Owner;
+        AuthView view = member.Auth.Current;
+        return !view.Enabled ? PasswordPort.Check(call, view) is null
+            : _owner is { } owner && !owner.HasNewPassword(view)
+                && KeyPermissions.CheckLease(view, owner.In(view), LeaseId, member.Leases) is null;
+    }
+
+    private async Task RenewAsync(IMember member, Callers callers, ServerCall call, TimeProvider clock)
     {
         for (TimeSpan pause = s_renewInterval; ;)
         {
             try
             {
                 await Task.Delay(pause, clock, _ending.Token);
-                await member.RenewLeaseAsync(LeaseId, _ending.Token);
+                if (await MayRenewAsync(member, callers, call))
+                    await member.RenewLeaseAsync(LeaseId, _ending.Token);
                 pause = s_renewInterval;
             }
             catch (OperationCanceledException)

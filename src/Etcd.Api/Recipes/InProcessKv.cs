@@ -99,11 +99,13 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                     await ScanThreads.EnterFor(piece.EventCount, call.CancellationToken);
                     piece = stream.Measure(piece);
                 }
-                // As in WatchGuard: looked at after the piece was taken.
-                if (!ReferenceEquals(rights, member.Auth.Current))
-                    (rights, owner) = await RequireReadAsync(call, owner, key, rangeEnd);
                 for (int i = 0; i < piece.EventCount; i++)
+                {
+                    // As in WatchGuard, this comes after the piece was taken. Each event may be a message that waits for a slow client.
+                    if (!ReferenceEquals(rights, member.Auth.Current))
+                        (rights, owner) = await RequireReadAsync(call, owner, key, rangeEnd);
                     yield return piece.Stored is { } stored ? KeyEvent.NextOf(stored) : KeyEvent.Of(piece.Event(i));
+                }
             }
             if (stopping.IsCancellationRequested && !call.Method.IsStreaming)
                 throw new RpcException(EtcdError.NotReady);
@@ -129,8 +131,8 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         }
         else
         {
-            Identity identity = await callers.ResolveAsync(call, view);
-            (refusal, owner) = (view.CheckRead(identity, key.Span, rangeEnd.Span), WatchOwner.Of(call, identity, view));
+            Identified caller = await WatchOwner.IdentifyAsync(member, callers, call);
+            (refusal, view, owner) = (caller.CheckRead(call, key.Span, rangeEnd.Span), caller.View, caller.Owner);
         }
         return refusal is null ? (view, owner) : throw new EtcdException(refusal);
     }

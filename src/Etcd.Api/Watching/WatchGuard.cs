@@ -5,7 +5,6 @@ using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Etcd.Store.Watch;
-using Google.Protobuf;
 
 namespace Etcd.Api.Watching;
 
@@ -22,8 +21,8 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     private readonly Lock _lock = new();
     // By watch id. Watches that were created while authentication was off have none.
     private readonly Dictionary<long, WatchOwner> _owners = [];
-    // Cancelled here; their cancellation still waits in the queue, after events. Writer only.
-    private readonly HashSet<long> _revoked = [];
+    // Watches that have ended, and whose last response still waits in the queue, after their events.
+    private readonly Dictionary<long, Ending> _endings = [];
     // Has every value of _owners, so that all watches of a user share one object.
     private readonly HashSet<WatchOwner> _distinctOwners = [];
     private volatile AuthView? _checkedAgainst = member.Auth.Current;
@@ -35,17 +34,14 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     /// <param name="rangeEnd">As the client gave it: an end of <c>\0</c> is a range of its own, not a single key (CVE-2026-73499).</param>
     public async ValueTask<WatchPermit> CheckAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> rangeEnd)
     {
-        AuthView view = member.Auth.Current;
-        if (!view.Enabled)
-            return new WatchPermit(PasswordPort.Check(call, view), view, null);
         try
         {
-            Identity identity = await callers.ResolveAsync(call, view);
-            return new WatchPermit(view.CheckRead(identity, key.Span, rangeEnd.Span), view, WatchOwner.Of(call, identity, view));
+            Identified caller = await WatchOwner.IdentifyAsync(member, callers, call);
+            return new WatchPermit(caller.CheckRead(call, key.Span, rangeEnd.Span), caller.View, caller.Owner);
         }
         catch (EtcdException refusal)
         {
-            return new WatchPermit(refusal.Error, view, null);
+            return new WatchPermit(refusal.Error, member.Auth.Current, null);
         }
     }
 
@@ -68,51 +64,71 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     public void Cancel(long watchId)
     {
         lock (_lock)
-        {
-            _owners.Remove(watchId);
-            stream.Cancel(watchId);
-        }
+            End(watchId, refusal: null);
     }
 
     /// <summary>Cancels the watches that are no longer permitted. Writer only.</summary>
     public async ValueTask RecheckAsync()
     {
-        AuthView view = member.Auth.Current;
-        (WatchOwner? late, EtcdError? lateRefusal) = view.Enabled && HasUnowned() ? await ResolveLateAsync(view) : (null, null);
-        lock (_lock)
-        {
-            EtcdError? closed = PasswordPort.Check(call, view);
-            bool isHarmless = closed is null && (!view.Enabled || AreOwnersUnchanged(view));
-            _checkedAgainst = view;
-            if (isHarmless)
-                return;
-            _distinctOwners.Clear();
-            foreach (WatchedRange watch in stream.Ranges())
-            {
-                WatchOwner? owner = _owners.GetValueOrDefault(watch.WatchId) ?? late;
-                EtcdError? refusal = closed
-                    ?? (owner is null ? lateRefusal ?? EtcdError.UserEmpty : owner.Check(view, watch.Key.Span, watch.RangeEnd.Span));
-                if (refusal is null)
-                    SetOwner(watch.WatchId, owner!);
-                else
-                    Revoke(watch.WatchId, refusal);
-            }
-        }
+        for (WatchPermit? late = null; !TryRecheck(late);)
+            late = await ResolveLateAsync();
     }
 
     /// <summary>Whether a piece may be sent. Writer only.</summary>
     public bool Lets(in WatchPiece piece)
     {
-        if (_revoked.Count == 0 || !_revoked.Contains(piece.WatchId))
+        // A client learns the id of its watch from the first response, and waits for it.
+        if (_endings.Count == 0 || piece.Created)
             return true;
-        if (piece.Canceled)
-            _revoked.Remove(piece.WatchId);
-        return piece.Canceled;
+        lock (_lock)
+        {
+            // Progress of the whole stream would make a client resume after events that were withheld.
+            if (piece is { WatchId: WatchPiece.AllWatches, Canceled: false, EventCount: 0 })
+                return !_endings.Values.Any(static each => each.IsMuted);
+            if (!_endings.TryGetValue(piece.WatchId, out Ending? ending))
+                return true;
+            if (piece.IsLast && --ending.LastResponses == 0)
+                _endings.Remove(piece.WatchId);
+            return piece.IsLast || !ending.IsMuted;
+        }
     }
 
     /// <summary>What a watch is refused or canceled with.</summary>
     // Compat: a whole Go error line.
     public static string ReasonOf(EtcdError refusal) => GrpcStatus.FromEtcdError(refusal).ToString();
+
+    /// <param name="late">The owner of the watches that were created while authentication was off, or why they have none.</param>
+    /// <returns>False if there are such watches, and their owner must first be found in the present state.</returns>
+    private bool TryRecheck(WatchPermit? late)
+    {
+        lock (_lock)
+        {
+            // Taken under the lock, the view is at least as new as that of each watch's permit.
+            AuthView view = member.Auth.Current;
+            if (view.Enabled && stream.WatchCount > _owners.Count && !ReferenceEquals(late?.CheckedAgainst, view))
+                return false;
+            EtcdError? closed = PasswordPort.Check(call, view);
+            bool isHarmless = closed is null && (!view.Enabled || AreOwnersUnchanged(view));
+            _checkedAgainst = view;
+            if (isHarmless)
+                return true;
+            _distinctOwners.Clear();
+            // A watch that its client has canceled may have queued events from after the change, and has no range left to check.
+            foreach (Ending ending in _endings.Values)
+                ending.IsMuted = true;
+            foreach (WatchedRange watch in stream.Ranges())
+            {
+                WatchOwner? owner = _owners.GetValueOrDefault(watch.WatchId) ?? late?.Owner;
+                EtcdError? refusal = closed
+                    ?? (owner is null ? late?.Refusal ?? EtcdError.UserEmpty : owner.Check(view, watch.Key.Span, watch.RangeEnd.Span));
+                if (refusal is null)
+                    SetOwner(watch.WatchId, owner!);
+                else
+                    End(watch.WatchId, refusal);
+            }
+            return true;
+        }
+    }
 
     /// <summary>Whether the changes since the last check concern only other users, so that no watch needs to be looked at.</summary>
     private bool AreOwnersUnchanged(AuthView view) => _checkedAgainst is { Enabled: true } earlier
@@ -125,53 +141,41 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
         _owners[id] = shared!;
     }
 
-    private void Revoke(long id, EtcdError refusal)
+    /// <param name="refusal">Null if the client has asked for it.</param>
+    private void End(long id, EtcdError? refusal)
     {
         _owners.Remove(id);
-        if (stream.Cancel(id, ReasonOf(refusal)))
-            _revoked.Add(id);
-    }
-
-    private bool HasUnowned()
-    {
-        lock (_lock)
-            return stream.WatchCount > _owners.Count;
+        // The entry comes first, because the writer may take the last response at once.
+        if (!_endings.TryGetValue(id, out Ending? ending))
+            _endings[id] = ending = new Ending();
+        ending.IsMuted |= refusal is not null;
+        if (stream.Cancel(id, refusal is null ? null : ReasonOf(refusal)))
+            ending.LastResponses++;
+        else if (ending.LastResponses == 0)
+            _endings.Remove(id);
     }
 
     // Authentication was off when these watches were created, so their users are not known.
-    private async ValueTask<(WatchOwner? Owner, EtcdError? Refusal)> ResolveLateAsync(AuthView view)
+    private async ValueTask<WatchPermit> ResolveLateAsync()
     {
         try
         {
-            Identity identity = await callers.ResolveAsync(call, view);
-            // A signed token may be from before the user's present password.
-            return identity is { UserName.Length: > 0 } && identity.AuthRevision < view.Revision
-                ? (null, EtcdError.AuthOldRevision)
-                : (WatchOwner.Of(call, identity, view), null);
+            Identified caller = await WatchOwner.IdentifyAsync(member, callers, call);
+            return caller.IsOutdated ? new(EtcdError.AuthOldRevision, caller.View, null) : new(null, caller.View, caller.Owner);
         }
         catch (EtcdException refusal)
         {
-            return (null, refusal.Error);
+            return new WatchPermit(refusal.Error, member.Auth.Current, null);
         }
     }
-}
 
-/// <summary>In whose name a watch runs. It outlasts the token that it was opened with.</summary>
-/// <param name="PasswordHash">Stored hash of the password that the token was given out for; null without a token.</param>
-internal sealed record WatchOwner(string UserName, ByteString? PasswordHash)
-{
-    /// <returns>Null without credentials.</returns>
-    public static WatchOwner? Of(Call call, Identity identity, AuthView view) => identity.UserName.Length == 0
-        ? null
-        : new WatchOwner(identity.UserName, Callers.TokenOf(call) is not null ? view.PasswordHashOf(identity.UserName) : null);
-
-    /// <summary>Whether a running watch may go on after a change of users, roles or rights.</summary>
-    public EtcdError? Check(AuthView view, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    private sealed class Ending
     {
-        // A new password ends what was opened with a token that was given out for the old one.
-        if (PasswordHash is { } then && view.PasswordHashOf(UserName) is { } now && now != then)
-            return EtcdError.InvalidAuthToken;
-        return view.CheckRead(new Identity(UserName, view.Revision), key, rangeEnd);
+        /// <summary>More than one if the client has used the id again.</summary>
+        public int LastResponses { get; set; }
+
+        /// <summary>Nothing but the first and the last response is sent.</summary>
+        public bool IsMuted { get; set; }
     }
 }
 

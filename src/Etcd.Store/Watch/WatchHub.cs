@@ -239,18 +239,18 @@ public sealed class WatchHub : IDisposable
                 return false;
             Drop(watcher);
             Tell(WatchChange.Cancelled, watcher);
-            stream.Queue.Add(new WatchPiece { Canceled = true, WatchId = id, CancelReason = reason, HeaderRevision = _revision });
+            stream.Queue.Add(
+                new WatchPiece { Canceled = true, IsLast = true, WatchId = id, CancelReason = reason, HeaderRevision = _revision });
             return true;
         }
     }
 
     internal void RequestProgress(WatchStream stream)
     {
-        const long AllWatches = -1;
         lock (_lock)
         {
             if (stream.Watchers.Count > 0 && stream.Watchers.Values.All(IsInSync))
-                stream.Queue.Add(new WatchPiece { WatchId = AllWatches, HeaderRevision = _revision });
+                stream.Queue.Add(new WatchPiece { WatchId = WatchPiece.AllWatches, HeaderRevision = _revision });
         }
     }
 

@@ -7,6 +7,9 @@ namespace Etcd.Store.Watch;
 /// fields, then the events as they are.</summary>
 public readonly struct WatchPiece
 {
+    /// <summary>The id in the response to a progress request.</summary>
+    public const long AllWatches = -1;
+
     private readonly int _firstEvent;
 
     internal WatchPiece(QueuedPiece queued, int firstEvent, int eventCount)
@@ -28,6 +31,9 @@ public readonly struct WatchPiece
     public bool Created { get; init; }
 
     public bool Canceled { get; init; }
+
+    /// <summary>The response to <see cref="WatchStream.Cancel"/>. After a compaction's cancellation, the watch still has its id.</summary>
+    public bool IsLast { get; init; }
 
     public long CompactRevision { get; init; }
 

@@ -3,7 +3,6 @@ using Etcd.Api.Pipeline;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
-using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;

@@ -27,6 +27,13 @@ internal sealed class AlarmChecker(Findings findings, bool hasQuotas)
         SettleDoubts();
     }
 
+    /// <inheritdoc cref="StateChecker.Continue"/>
+    public void Continue(int index, Alarms alarms)
+    {
+        _states.Clear();
+        _states.AddRange(Enumerable.Repeat(alarms, index + 1));
+    }
+
     public void SettleDoubts()
     {
         foreach ((IMessage rejected, EtcdError error, string words) in _doubts)

@@ -37,10 +37,11 @@ internal sealed class CalmChecker(World world)
             world.Findings.Add("lease: outlived", $"nobody renews {string.Join(", ", last.Leases.Keys)}");
         if (last.Compacted < 1 || member.Kv.HasCompactionWork)
             return;
-        int surplus = -last.Past[(int)last.Compacted].Count(pair => pair.ModRevision < last.Compacted);
+        int surplus = -last.At(last.Compacted)!.Count(pair => pair.ModRevision < last.Compacted);
         BackendView records = member.Rooms.Backend.Pin();
+        // As in Go, the empty record by which a restore raises the revision stays.
         for (RecordCursor cursor = records.Scan(default); cursor.MoveNext() && cursor.Revision.Main < last.Compacted;)
-            surplus++;
+            surplus += cursor.Value.IsEmpty ? 0 : 1;
         records.Unpin();
         if (surplus > 0)
             world.Findings.Add("compaction unfinished", $"{machine.Name} has {surplus} needless records before revision {last.Compacted}");

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
@@ -7,6 +8,7 @@ using Etcd.Server.Tokens;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Disks;
+using Etcd.Simulation.Faults;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store;
@@ -25,6 +27,8 @@ namespace Etcd.Simulation.Checkers;
 internal sealed class DiskChecker(World world, SimMember machine)
 {
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, $"power cuts of {machine.Number}");
+    private readonly SimRandom _damage = SimRandom.For(world.Plan.Seed, $"damaged copies of {machine.Number}");
+    private (ulong MemberId, SavedLog Log)? _beforeDamage;
 
     public void CheckVote(Message vote)
     {
@@ -61,8 +65,33 @@ internal sealed class DiskChecker(World world, SimMember machine)
         string database = machine.Options.DatabasePath;
         if (StoredPosition.Read(synced, database).Index != StoredPosition.Read(written, database).Index)
             Fail("start", "builds on a commit of its database that is not synced");
+        // Opening an encrypted log would use the member's keys.
+        if (!world.Plan.Encrypts && _damage.Chance(3000))
+            CheckDamagedCopy(synced, durable);
         return durable;
     });
+
+    /// <summary>The log of the stopped member is about to be damaged.</summary>
+    public void RememberLog() => _beforeDamage = ReadSynced() is { } log ? (machine.MemberId, log) : null;
+
+    /// <summary>No start can tell this damage from a power cut.</summary>
+    public void ForgetLog() => _beforeDamage = null;
+
+    /// <summary>A member that starts under its id after damage to its log has lost nothing by it. Otherwise it had to notice.</summary>
+    public void CheckDamagedLog()
+    {
+        if (_beforeDamage is not var (id, before))
+            return;
+        _beforeDamage = null;
+        if (id != machine.MemberId || machine.HasWrongData)
+            return;
+        world.Reached.Add("started with a damaged log");
+        Read(isDamageExpected: true, read: () =>
+        {
+            RequireNoLoss(machine.Disk.AfterPowerCut(0, UnsyncedFates.Kept), before, "starts");
+            return before;
+        });
+    }
 
     /// <summary>The log must have its snapshot and all that the database has applied, and the database the state of its index.</summary>
     public void CheckPowerCut()
@@ -99,6 +128,39 @@ internal sealed class DiskChecker(World world, SimMember machine)
         return null;
     });
 
+    /// <summary>Damages the end of a copy of the log, and opens that as a start does. It must be rejected, or have lost nothing. Real
+    /// damage costs the cluster a member, so a run can have little of it.</summary>
+    private void CheckDamagedCopy(CrashDisk disk, SavedLog before)
+    {
+        string folder = machine.Options.LogDirectory;
+        disk.CapacityBytes = long.MaxValue;
+        string newest = Path.Combine(folder, disk.List(folder).Last(static name => Path.GetExtension(name) == ".wal"));
+        FaultKind kind = _damage.OneOf(FaultKind.FlippedBit, FaultKind.ZeroedPage, FaultKind.LostPage);
+        if (new TailDamage(disk, newest, _damage).Spoil(kind))
+            return;
+        try
+        {
+            var options = new WalOptions { SegmentBytes = machine.StartOptions!.WalSegmentBytes, PreparesSegmentsInBackground = false };
+            WriteAheadLog.Open(disk, folder, before.Start, options).Log.Dispose();
+        }
+        catch (Exception noticed) when (noticed is CorruptException or WalException)
+        {
+            return;
+        }
+        RequireNoLoss(disk, before, $"would start after {kind} in {newest}");
+    }
+
+    private void RequireNoLoss(CrashDisk disk, SavedLog before, string starts)
+    {
+        SavedLog found = ReadLog(disk);
+        if (found.LastIndex < before.LastIndex || found.State.Term < before.State.Term || found.State.Commit < before.State.Commit)
+        {
+            world.Findings.Add(
+                "damage: not noticed",
+                $"{machine.Name} {starts} with {found.LastIndex} and {found.State}, and had saved {before.LastIndex} and {before.State}");
+        }
+    }
+
     private (ulong Index, ulong Term) CheckDatabase(CrashDisk disk, string path)
     {
         var clock = new StoppedClock(world.TimeOfDay);
@@ -132,9 +194,9 @@ internal sealed class DiskChecker(World world, SimMember machine)
         return new SavedLog(start, contents.HardState, contents.Entries);
     }
 
-    private SavedLog? Read(Func<SavedLog?> read)
+    private SavedLog? Read(Func<SavedLog?> read, bool isDamageExpected = false)
     {
-        if (machine.HasDamage || machine.HasWrongData || machine.Drive.HasLostWrites || machine.MemberId == 0)
+        if ((machine.HasDamage && !isDamageExpected) || machine.HasWrongData || machine.Drive.HasLostWrites || machine.MemberId == 0)
             return null;
         using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Other);
         try

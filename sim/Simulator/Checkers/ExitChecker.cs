@@ -15,11 +15,16 @@ internal static class ExitChecker
         reason is null || (machine.HasDamage && reason is DamageException) || (machine.HasWrongData && reason is BootException);
 
     /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.
-    /// One that was removed gets none. A managed member that rejoins by itself may be cut off from the others.</summary>
+    /// One that was removed gets none.</summary>
     private static bool IsExplainedByDamage(SimMember machine, Exception failure) => machine.HasDamage
         && (failure is LostLogException
-            || (machine.Managed is not null && failure.Message.StartsWith("cannot fetch cluster info", StringComparison.Ordinal))
+            || (failure.Message.StartsWith("cannot fetch cluster info", StringComparison.Ordinal) && IsCutOffWhileRejoining(machine))
             || (failure is BootException { Fix: var fix }
                 && (fix.Contains("--encryption-key", StringComparison.Ordinal)
                     || (machine.IsBeingRemoved && fix.Contains("to let it return as a new member", StringComparison.Ordinal)))));
+
+    /// <summary>A managed member rejoins by itself. It has asked each member that it could reach, and none of the responses has arrived.
+    /// </summary>
+    private static bool IsCutOffWhileRejoining(SimMember machine) => machine is { Managed: not null, SilentUrls.Count: > 0 }
+        && machine.Network.AlwaysReachedBy(machine).All(other => machine.SilentUrls.Overlaps(other.Options.PeerUrls));
 }

@@ -22,7 +22,8 @@ internal sealed class RebuildChecker(Disaster lost, World world)
 
     private readonly SimProcess _process = world.NewClientProcess("rebuilder");
 
-    /// <summary>Also removes the clients' keys and begins the log of revisions there: the other checks expect an empty store.</summary>
+    /// <summary>Then the model continues. The log of revisions begins after the removal of some clients' keys, because their checks
+    /// expect none.</summary>
     public void CheckStart(Promise promise)
     {
         if (!Await(() => world.Members.TrueForAll(static machine => machine.Running is { IsReady: true }), "not all members are ready"))
@@ -35,6 +36,8 @@ internal sealed class RebuildChecker(Disaster lost, World world)
             if (world.Plan.Rebuild == RebuildKind.InitFrom && lost.World.Managed!.FindRejectedClient(machine) is { } reason)
                 world.Findings.Add("rebuild: client cut off", reason);
         }
+        if (!ContinueModel(promise))
+            return;
         Task? clearing = null;
         _process.Soon("clear", () => clearing = ClearAsync());
         // The only member may have crashed since its response.
@@ -48,6 +51,24 @@ internal sealed class RebuildChecker(Disaster lost, World world)
     {
         if (world.Leader?.Running is { } leader && ReadAll(leader).FirstOrDefault(static pair => pair.Lease != 0) is { } held)
             world.Findings.Add("lease: outlived", $"{held.Key.ToStringUtf8()} still exists, with lease {held.Lease:x} of the lost cluster");
+    }
+
+    /// <summary>Waits for a member that has published the newest entry, and no part of a later one.</summary>
+    private bool ContinueModel(Promise promise)
+    {
+        Member? FindNewest() => world.Members.Select(static machine => machine.Running).FirstOrDefault(member =>
+            member is { IsReady: true } && member.AppliedIndex >= world.States.AppliedIndex);
+
+        if (!Await(() => FindNewest() is not null, "no member has the newest entry"))
+            return false;
+        Member newest = FindNewest()!;
+        if (RestoredModel.Of(newest, lost.World, promise) is not { } restored)
+        {
+            world.Findings.Add("rebuild: wrong users", $"revision {promise.Revision} did not have {StoredState.Of(newest.Rooms).Auth}");
+            return false;
+        }
+        world.States.Continue((int)newest.AppliedIndex, restored);
+        return true;
     }
 
     private bool Await(Func<bool> condition, string otherwise)
@@ -93,9 +114,9 @@ internal sealed class RebuildChecker(Disaster lost, World world)
             world.Findings.Add("rebuild: acknowledged write lost", $"{name} lacks {key} of revision {revision}");
     }
 
-    private static IReadOnlyList<KeyValue> ReadAll(Member member)
+    public static IReadOnlyList<KeyValue> ReadAll(Member member, long revision = 0)
     {
-        if (member.Kv.Range(KvCodec.EncodeRange("\0", "\0", 0, serializable: true), out RangeReply? reply) is { } refusal)
+        if (member.Kv.Range(KvCodec.EncodeRange("\0", "\0", revision, serializable: true), out RangeReply? reply) is { } refusal)
             throw new EtcdException(refusal);
         using (reply)
             return KvCodec.ReadRange(reply!);

@@ -20,7 +20,7 @@ internal sealed class RevisionLog(Findings findings)
 
     public long Last { get; private set; } = 1;
 
-    /// <summary>Revisions up to here may be missing: they were compacted before anybody showed them.</summary>
+    /// <summary>Revisions up to here may be missing: they are from before a rebuilt cluster had clients.</summary>
     public long MissingUpTo { get; private set; } = 1;
 
     public IEnumerable<LoggedRevision> Revisions => _revisions.Values;
@@ -59,13 +59,6 @@ internal sealed class RevisionLog(Findings findings)
             findings.Add("lost event", $"revision {revision} was first shown by {member} when {Last} was known already");
         _revisions.Add(revision, new LoggedRevision(revision, changes, now, member));
         Last = Math.Max(Last, revision);
-    }
-
-    /// <summary>Nobody can show the revisions up to here any more.</summary>
-    public void Compacted(long revision)
-    {
-        if (revision > Last)
-            MissingUpTo = Math.Max(MissingUpTo, revision);
     }
 
     /// <summary>The last change of a key at or before the revision.</summary>

@@ -6,6 +6,7 @@ using Etcd.Protocol.Wire;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Model;
+using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store;
@@ -18,14 +19,15 @@ namespace Etcd.Simulation.Checkers;
 
 /// <summary>One entry has one result. The first member to apply an index must agree with the model, and the entry must be on a quorum's
 /// disks. Everybody who gets there later, by a replay, a snapshot or a repair, must have the same state.</summary>
-/// <remarks>A rebuilt cluster has no model, because its log does not begin with an empty store.</remarks>
+/// <remarks>The log of a rebuilt cluster does not begin with an empty store, so its model begins with <see cref="Continue"/>.</remarks>
 internal sealed class StateChecker(World world)
 {
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "states");
     private readonly Dictionary<ulong, FirstResult> _results = [];
     private readonly List<KeySpace> _model = world.Former is null ? [KeySpace.Empty] : [];
+    private readonly List<Action> _doubts = [];
     private bool _mayForgetCheckpoints = world.Former is not null;
-    private int _entriesSinceChange, _loggedIndex;
+    private int _entriesSinceChange, _loggedIndex, _firstIndex;
 
     /// <summary>The state after each index.</summary>
     public IReadOnlyList<KeySpace> Model => _model;
@@ -55,6 +57,28 @@ internal sealed class StateChecker(World world)
     /// <summary>The first member of a rebuilt cluster has started.</summary>
     public bool IsRebuilt { get; set; }
 
+    /// <summary>The highest index that any member has reported as applied.</summary>
+    public ulong AppliedIndex { get; private set; }
+
+    /// <summary>Begins the model of a rebuilt cluster with its state at an index.</summary>
+    public void Continue(int index, RestoredModel restored)
+    {
+        _firstIndex = _loggedIndex = index;
+        _model.AddRange(Enumerable.Repeat(restored.Keys, index + 1));
+        world.Rights.Continue(index, restored.Access);
+        Alarms.Continue(index, restored.Alarms);
+        V2.Continue(index, restored.V2);
+    }
+
+    /// <summary>For what looks wrong while a member may be preempted in an entry that the model does not have yet.</summary>
+    public void JudgeWithNextState(Action judge) => _doubts.Add(judge);
+
+    public void SettleDoubts()
+    {
+        _doubts.ForEach(static judge => judge());
+        _doubts.Clear();
+    }
+
     public void Applied(SimMember machine, StoreRooms rooms, in Entry entry, in ApplyResult result)
     {
         // A write beyond this member's own quota is done all the same, as in Go.
@@ -74,6 +98,7 @@ internal sealed class StateChecker(World world)
             return;
         }
         _results[entry.Index] = own;
+        AppliedIndex = Math.Max(AppliedIndex, entry.Index);
         _mayForgetCheckpoints |= own.Stored.CheckpointSeconds > 0 && !(rooms.Cluster.Current.Version >= ClusterVersion.V36);
         if (entry.Term != Term || entry.Type == EntryType.ConfChange)
             (Term, _entriesSinceChange) = (entry.Term, 0);
@@ -91,6 +116,7 @@ internal sealed class StateChecker(World world)
         _model.Add(Execute(own, before));
         InternalRaftRequest? logged = ReadLogged(entry);
         world.Rights.Add(before, logged, error);
+        SettleDoubts();
         Alarms.CheckEntry(machine.Name, ChangeOf(logged), error);
         Alarms.Add(machine.Name, logged?.Alarm, rooms.Alarms.Get(AlarmType.None));
         V2.Add(rooms.V2, entry);
@@ -107,6 +133,7 @@ internal sealed class StateChecker(World world)
             || rooms.Mvcc.CompactedRevision > before.Compacted;
         _model.Add(hadEffect && ReadRequest(entry) is { } request ? new Execution(before, request).After : before);
         world.Rights.Add(before, ReadLogged(entry), error: null, isKnown: false);
+        SettleDoubts();
         Alarms.Add("a restarted member", ReadLogged(entry)?.Alarm, rooms.Alarms.Get(AlarmType.None));
         V2.Add(rooms.V2, entry);
         world.Log.Compactions.Add(_model[^1].Compacted);
@@ -153,12 +180,12 @@ internal sealed class StateChecker(World world)
     /// <summary>Compares the leases, and all keys of the newest, the oldest and one more revision.</summary>
     public void CompareKeys(string whose, StoreRooms rooms, ulong index)
     {
-        if (_model.ElementAtOrDefault((int)index) is not { } model)
+        if ((int)index < _firstIndex || _model.ElementAtOrDefault((int)index) is not { } model)
             return;
         long oldest = Math.Max(model.Compacted, 1);
         foreach (long revision in (long[])[model.Revision, oldest, _chance.Between(oldest, model.Revision + 1)])
         {
-            if (FindDifference(rooms.Mvcc, revision, model.Past[(int)revision]) is { } difference)
+            if (FindDifference(rooms.Mvcc, revision, model.At(revision)!) is { } difference)
                 Fail($"differs at revision {revision}: {difference}");
         }
         if (Math.Max(rooms.Mvcc.CompactedRevision, 1) != oldest)

@@ -13,8 +13,25 @@ namespace Etcd.Simulation.Checkers;
 internal sealed class V2Checker
 {
     private readonly List<V2Tree> _trees = [V2Tree.Empty];
+    private ulong _firstIndex;
 
     public V2Tree Newest => _trees[^1];
+
+    /// <summary>The keys that a store has, among them the hidden ones that any tree of this model has had.</summary>
+    public V2Tree Read(V2Store store)
+    {
+        IEnumerable<string> paths = _trees.Select(static tree => tree.Nodes).Distinct().SelectMany(static nodes => nodes.Keys).Distinct();
+        var nodes = Find(store, paths).Select(static node => KeyValuePair.Create(node.Path, node));
+        return new V2Tree(V2Tree.Empty.Nodes.SetItems(nodes), store.Index);
+    }
+
+    /// <inheritdoc cref="StateChecker.Continue"/>
+    public void Continue(int index, V2Tree tree)
+    {
+        _firstIndex = (ulong)index;
+        _trees.Clear();
+        _trees.AddRange(Enumerable.Repeat(tree, index + 1));
+    }
 
     /// <summary>Adds the state after the next entry, which the store has just applied.</summary>
     public void Add(V2Store store, Entry entry) => _trees.Add(
@@ -25,7 +42,7 @@ internal sealed class V2Checker
     /// <returns>What is wrong with a store that has just applied the entry, or null.</returns>
     public string? Judge(V2Store store, Entry entry, V2Result result)
     {
-        if (_trees.ElementAtOrDefault((int)entry.Index) is not { } tree)
+        if (entry.Index <= _firstIndex || _trees.ElementAtOrDefault((int)entry.Index) is not { } tree)
             return null;
         if (ReadRequest(entry) is not { } request)
             return CompareIndex(store, tree);
@@ -38,15 +55,18 @@ internal sealed class V2Checker
     /// <returns>How the store differs from the model at an index, or null.</returns>
     public string? Compare(V2Store store, ulong index)
     {
-        if (_trees.ElementAtOrDefault((int)index) is not { } tree)
+        if (index < _firstIndex || _trees.ElementAtOrDefault((int)index) is not { } tree)
             return null;
-        // A listing leaves hidden nodes out, so each of them is read by its path.
-        IEnumerable<string> tops = tree.Nodes.Keys.Where(static path => path[path.LastIndexOf('/') + 1] == '_').Prepend(V2Tree.Root);
-        HashSet<V2Item> found = [.. tops.Select(store.Peek).OfType<V2NodeView>().SelectMany(Flatten)];
+        HashSet<V2Item> found = [.. Find(store, tree.Nodes.Keys)];
         IEnumerable<V2Item> expected = tree.Nodes.Values;
         return found.SetEquals(expected) ? CompareIndex(store, tree)
             : $"has {found.Except(expected).FirstOrDefault()}, and lacks {expected.Except(found).FirstOrDefault()}";
     }
+
+    /// <summary>A listing leaves hidden nodes out, so each of them is read by its path.</summary>
+    private static IEnumerable<V2Item> Find(V2Store store, IEnumerable<string> paths) => paths
+        .Where(static path => path[path.LastIndexOf('/') + 1] == '_').Prepend(V2Tree.Root)
+        .Select(store.Peek).OfType<V2NodeView>().SelectMany(Flatten);
 
     private static string? CompareIndex(V2Store store, V2Tree tree) =>
         tree.HasKeys && store.Index != tree.Index ? $"has the v2 index {store.Index} instead of {tree.Index}" : null;

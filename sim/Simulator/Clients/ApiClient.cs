@@ -44,20 +44,20 @@ internal sealed class ApiClient(World world, string name)
 
     public Task PauseAsync(TimeSpan time) => world.PauseAsync(Process, time);
 
-    /// <summary>Sends one request. The messages of a stream of responses are merged.</summary>
+    /// <summary>Sends one request. Each message of a stream of responses is judged, and the result has them merged.</summary>
     /// <param name="method">Such as <c>KV/Put</c>.</param>
     /// <param name="target">Null for any member.</param>
     public Task<CallAnswer<T>> CallAsync<T>(string method, IMessage request, SimMember? target = null, TimeSpan? patience = null)
         where T : class, IMessage, new() => CallAsync(new Drawn(method, request), new T(), Login.Root, target, patience ?? Patience);
 
     /// <summary>As <see cref="CallAsync{T}(string, IMessage, SimMember?, TimeSpan?)"/>, for any method and caller.</summary>
-    public Task<CallAnswer<IMessage>> SendAsync(Drawn call, Login? who = null) =>
-        CallAsync(call, call.NewResponse(), who ?? Login.Root, target: null, Patience);
+    public Task<CallAnswer<IMessage>> SendAsync(Drawn call, Login? who = null, SimMember? target = null) =>
+        CallAsync(call, call.NewResponse(), who ?? Login.Root, target, Patience);
 
     /// <summary>In the process of a member that runs.</summary>
     public SimCall Open(SimMember machine, string method, Login who, Action<ReadOnlyMemory<byte>> deliver)
     {
-        (SimProcess server, SimPorts ports) = (machine.Process!, machine.Ports!);
+        (SimProcess server, SimPorts ports, Server.Member member) = (machine.Process!, machine.Ports!, machine.Running!);
         using (SimProcess.Enter(null))
         {
             ports.ApiOptions ??= DrawnSettings.ForApi(machine.Chance);
@@ -67,6 +67,7 @@ internal sealed class ApiClient(World world, string name)
         return new SimCall(ports.Api, ConnectionOf(who), method, deliver)
         {
             Token = who.Token,
+            AppliedIndex = () => member.AppliedIndex,
             ReadByClientAsync = () =>
                 !world.LoadIsOver && Chance.Chance(Slowness) ? world.PauseAsync(server, Chance.Milliseconds(4, 4000)) : Task.CompletedTask,
         };
@@ -98,8 +99,14 @@ internal sealed class ApiClient(World world, string name)
         (string method, IMessage request, SimProcess server) = (drawn.Method, drawn.Request, machine.Process!);
         ulong applied = machine.Running!.AppliedIndex, oldest = ResponseChecker.IsLocal(request) ? applied : world.States.PublishedIndex;
         ulong published = world.States.PublishedIndex;
-        using SimCall call = Open(machine, method, who, message => Merge(response, message.Span));
-        OpenCall rights = world.Rights.Begin(machine, who);
+        (SimCall? stream, OpenCall? rights) = (null, null);
+        using SimCall call = stream = Open(machine, method, who, message =>
+        {
+            if (method is "KV/RangeStream" or "Election/Observe" && !server.IsDead)
+                world.Rights.Streamed(rights!, stream!.MessageSince, request, response.Descriptor.Parser.ParseFrom(message.Span));
+            Merge(response, message.Span);
+        });
+        rights = world.Rights.Begin(machine, who);
         // The server's clock may reach the deadline before the client's.
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
         call.Send(request);
@@ -114,22 +121,14 @@ internal sealed class ApiClient(World world, string name)
             world.Note(server, $"{name}: {method} {request} → {whole}{error?.Message}");
         // A compaction may overtake a stream.
         bool isOvertaken = response is RangeStreamResponse && error == EtcdError.Compacted && world.States.HasCompactedSince(applied);
-        if (!server.IsDead && !isOvertaken
-            && ResponseChecker.Judge(world.States.Model, (int)oldest, request, whole, error) is { } wrong)
-        {
-            // The model does not have an entry yet in which a member is preempted.
-            bool isHalf = world.Members.Exists(static each => each.Process is { IsPreempted: true })
-                ? whole is LeaseTimeToLiveResponse or LeaseLeasesResponse
-                : ResponseChecker.MixesStates(world.States.Model, (int)oldest, whole);
-            if (isHalf && (world.Plan.Preempts || world.BlamesDamage(machine)))
-                world.Excuses.Add(Excuse.HalfAppliedLease);
-            else
-                world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
-        }
+        if (!server.IsDead && !isOvertaken)
+            JudgeResponse(machine, (int)oldest, request, whole, error);
         if (!server.IsDead)
             world.States.Alarms.CheckCall(machine.Name, (int)applied, (int)published, request, whole, error);
         // A stream that is cut off has shown what it sent until then.
         bool hasShown = error is not null && response.CalculateSize() > 0;
+        if (hasShown && !server.IsDead)
+            world.Rights.CutOff(rights, call.NextSince, request, error!);
         if (!server.IsDead && world.Rights.End(rights, request, hasShown ? response : whole, hasShown ? null : error) is { } login)
             LoggedIn?.Invoke(login);
         if (whole is SnapshotResponse saved && !server.IsDead)
@@ -139,6 +138,27 @@ internal sealed class ApiClient(World world, string name)
         bool mayBeDone = error == EtcdError.NoSpace && world.States.LastIndexOverQuota > applied;
         CallFate fate = mayBeDone ? CallFate.Unknown : ClientNetwork.FateOf(error);
         return new(fate, error is null ? response : null, error);
+    }
+
+    private void JudgeResponse(SimMember machine, int oldest, IMessage request, IMessage? response, EtcdError? error)
+    {
+        string? Judge() => ResponseChecker.Judge(world.States.Model, oldest, request, response, error);
+
+        void Report()
+        {
+            if (Judge() is not { } wrong)
+                return;
+            if (ResponseChecker.MixesStates(world.States.Model, oldest, response) && (world.Plan.Preempts || world.BlamesDamage(machine)))
+                world.Excuses.Add(Excuse.HalfAppliedLease);
+            else
+                world.Findings.Add("wrong response", $"{machine.Name}: {wrong}");
+        }
+
+        // Leases change in the middle of an entry, which the model gets only when it ends.
+        if (response is not (LeaseTimeToLiveResponse or LeaseLeasesResponse) || world.Scheduler.Preempted is null)
+            Report();
+        else if (Judge() is not null)
+            world.States.JudgeWithNextState(Report);
     }
 
     private async Task<GrpcStatus> RunTimedAsync(SimMember machine, string method, IMessage request, SimCall call)

@@ -35,6 +35,15 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     /// <summary>Completes when the client has read what was flushed.</summary>
     public required Func<Task> ReadByClientAsync { get; init; }
 
+    public required Func<ulong> AppliedIndex { get; init; }
+
+    /// <summary>The member's index before it has checked the rights for the message that is being delivered.</summary>
+    public int MessageSince { get; private set; }
+
+    /// <summary>The same for the next message, or for the status. That check follows the start of the last message and the last flush.
+    /// A watch may wait for its client between the check and the message, so its flushes do not count.</summary>
+    public int NextSince { get; private set; }
+
     public bool HasEnded { get; private set; }
 
     /// <param name="request">Null ends the client's side of the stream.</param>
@@ -47,6 +56,7 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     public async Task<GrpcStatus> RunAsync()
     {
         GrpcStatus status;
+        NextSince = (int)AppliedIndex();
         try
         {
             if (Method.HasSingleRequest)
@@ -84,6 +94,7 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     public override IBufferWriter<byte> StartMessage(int messageBytes)
     {
         EndMessage();
+        (MessageSince, NextSince) = (NextSince, (int)AppliedIndex());
         _responseBytes = messageBytes;
         ResponseBytes += messageBytes;
         return _response = new ArrayBufferWriter<byte>(messageBytes + 1);
@@ -94,6 +105,8 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
         if (_response?.WrittenCount >= _responseBytes)
             EndMessage();
         await ReadByClientAsync();
+        if (method != "Watch/Watch")
+            NextSince = (int)AppliedIndex();
         CancellationToken.ThrowIfCancellationRequested();
     }
 

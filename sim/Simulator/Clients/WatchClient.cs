@@ -155,7 +155,7 @@ internal sealed class WatchClient
         watch.Add(response);
         foreach (Event change in response.Events)
         {
-            KeyValue[] before = _world.States.Model[^1].Past.ElementAtOrDefault((int)change.Kv.ModRevision - 1) ?? [];
+            KeyValue[] before = _world.States.Model[^1].At(change.Kv.ModRevision - 1) ?? [];
             new WatchChecker(_world.Log, _world.Findings).CheckPrevious(
                 watch, change, before, mayLack: () => change.Kv.ModRevision <= Compacted || _world.BlamesDamage(_stream!.Machine));
         }

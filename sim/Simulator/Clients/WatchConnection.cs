@@ -16,12 +16,12 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
     private readonly Queue<WatchRequest> _requests = new();
     private TimeSpan _lastRequest, _lastResponse;
     private SimCall? _call;
-    private (OpenCall Call, WatchCreateRequest Watch)? _judged;
+    private JudgedWatches? _judged;
     private bool _isClosed;
 
     public SimMember Machine => machine;
 
-    /// <summary>Any caller but root has one watch, whose responses go to the <see cref="AccessChecker"/>.</summary>
+    /// <summary>The responses to any caller but root go to <see cref="JudgedWatches"/>.</summary>
     public Login Who { get; init; } = Login.Root;
 
     /// <summary>A client also leaves a member that was removed, which may never learn of that.</summary>
@@ -40,7 +40,8 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
             bool isFirst = _call is null;
             _call ??= client.Open(machine, "Watch/Watch", Who, Deliver);
             if (isFirst && Who != Login.Root)
-                _judged = (world.Rights.Begin(machine, Who), request.CreateRequest);
+                _judged = new JudgedWatches(world, machine, Who);
+            _judged?.Asked(_requests.Peek());
             Note(_requests.Peek());
             _call.Send(_requests.Dequeue());
             if (isFirst)
@@ -60,7 +61,7 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
         {
             using (call)
                 await call.RunAsync();
-            _judged?.Call.Use.End(isAccepted: false);
+            _judged?.Ended();
         }
         catch (Exception failure) when (IsServed && !machine.Drive.HasFailed)
         {
@@ -74,8 +75,7 @@ internal sealed class WatchConnection(World world, ApiClient client, SimMember m
             return;
         WatchResponse response = WatchResponse.Parser.ParseFrom(message.Span);
         Note(response);
-        if (_judged is var (call, watch))
-            world.Rights.Watched(call, watch, response);
+        _judged?.Sent(response, _call!.MessageSince);
         client.Process.After(Delay(ref _lastResponse), "watch response", () =>
         {
             if (!_isClosed)

@@ -145,6 +145,9 @@ internal sealed class SimMember
 
     public TimeSpan LifeBegan { get; private set; }
 
+    /// <summary>Where this life has asked for the members, and a fault has kept the last response from it.</summary>
+    public HashSet<string> SilentUrls { get; } = [];
+
     /// <summary>Raised for each run once its member has started.</summary>
     public event Action<SimMember>? Started;
 
@@ -305,6 +308,7 @@ internal sealed class SimMember
         AsGo?.LeaveFiles(this);
         AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) { HasV2Store = NeedsV2 || Chance.Chance(5000) } : null;
         LifeBegan = _scheduler.Now;
+        SilentUrls.Clear();
         process.Soon("start", () => _ = RunAsync(process));
     }
 

@@ -40,11 +40,19 @@ internal sealed class Witness(World world, SimMember machine)
     {
         _acknowledgedTerm = 0;
         using (SimProcess.Enter(null))
+        {
             _disk.CheckStart();
+            _disk.CheckDamagedLog();
+        }
     }
 
     public void ReachedFailPoint(string name)
     {
+        if (name.StartsWith("auth", StringComparison.Ordinal))
+        {
+            world.Users?.ReachedFailPoint(machine, name);
+            return;
+        }
         int times = Notice(name);
         if (name is "walBeforeSync" or "beforeSyncDataPages" or "beforeSyncMetaPage" && --_syncsUntilDiskCheck == 0)
             CheckDisk();
@@ -75,6 +83,8 @@ internal sealed class Witness(World world, SimMember machine)
         // Calls may meet the snapshot's users before the turn that installs it has ended.
         if (message == "applying snapshot")
             world.Rights.Tokens.SkippedEntries(machine);
+        if (message == "applied snapshot")
+            world.Users?.TookSnapshot(machine);
         LogLineChecker.Check(world, machine, message, fields);
     }
 

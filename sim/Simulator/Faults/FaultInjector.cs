@@ -112,6 +112,10 @@ internal sealed class FaultInjector(World world)
             case FaultKind.Partition or FaultKind.Isolation or FaultKind.OneWayPartition or FaultKind.BrokenLinks:
                 CutLinks(fault, target, chance);
                 break;
+            case FaultKind.MissedRights:
+                CutLinks(fault, target, chance);
+                world.Users?.ChangeWithout(target, fault.Lasts);
+                break;
             case FaultKind.LossyNetwork:
                 (world.Network.Loss, world.Network.Doubles, world.Network.Reorders) = (chance.Below(3000), chance.Below(3000), chance.Chance(7000));
                 End(fault, world.Network.EndLosses);

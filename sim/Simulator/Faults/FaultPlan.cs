@@ -16,7 +16,9 @@ internal static class FaultPlan
     private static readonly FaultKind[] s_crashes =
         [FaultKind.PowerCutInDiskOperation, FaultKind.PowerCutInDiskOperation, FaultKind.KillInDiskOperation, FaultKind.PowerCut];
 
-    private static readonly FaultKind[] s_all = [.. Enum.GetValues<FaultKind>().Except(s_damage)];
+    private static readonly FaultKind[] s_all = [.. Enum.GetValues<FaultKind>().Except([.. s_damage, FaultKind.MissedRights])];
+
+    private static readonly TimeSpan s_timeToFallBehind = TimeSpan.FromSeconds(2);
 
     public static IReadOnlyList<PlannedFault> Draw(RunPlan plan)
     {
@@ -34,6 +36,8 @@ internal static class FaultPlan
             series.AddRange([[FaultKind.MoveLeader], [FaultKind.MoveLeader], [FaultKind.MoveLeader, FaultKind.LostAppends]]);
         if (chance.Chance(2500))
             series.Add([FaultKind.Resize, FaultKind.SpareLearners, FaultKind.SpareLearners, FaultKind.Replacement]);
+        if (plan is { ChangesUsers: true, Members: >= 3 } && chance.Chance(5000))
+            series.Add([FaultKind.MissedRights]);
         return [.. series.SelectMany((kinds, number) => DrawSeries(plan, number, kinds)).Where(fault => fault.At >= first)];
     }
 
@@ -46,7 +50,9 @@ internal static class FaultPlan
         for (TimeSpan at = chance.Milliseconds(100, 6000); at < plan.Load; at += chance.Between(longestGap / 20, longestGap))
         {
             TimeSpan lasts = chance.Between(TimeSpan.FromMilliseconds(50), longest);
-            yield return new PlannedFault(number++, at, chance.Pick(kinds), chance.Below(60), chance.Chance(atLeader), lasts, chance.Next())
+            FaultKind kind = chance.Pick(kinds);
+            lasts += kind == FaultKind.MissedRights ? s_timeToFallBehind : TimeSpan.Zero;
+            yield return new PlannedFault(number++, at, kind, chance.Below(60), chance.Chance(atLeader), lasts, chance.Next())
             {
                 AwaitsRareEvent = chance.Chance(atRareEvents),
             };

@@ -1,11 +1,10 @@
 using Etcd.Foundation.Files;
 using Etcd.Server.Boot;
+using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Wal.Records;
-using Etcd.Wal.Segments;
 
 namespace Etcd.Simulation.Faults;
 
@@ -35,8 +34,18 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
             target.Boot(TimeSpan.FromMilliseconds(100));
         }
         world.Note(world.NewClientProcess("damage"), $"{target.Name}: {kind} in {path}");
+        DiskChecker disk = target.Witness!.Disk;
+        bool isTail = isLog && path == List(target.Options.LogDirectory, ".wal")[^1];
+        if (isLog)
+        {
+            SyncNewestSegment();
+            disk.RememberLog();
+        }
         target.HasDamage = true;
-        Spoil(path, isLog);
+        if (!isTail)
+            Spoil(path);
+        else if (new TailDamage(target.Disk, path, chance).Spoil(kind))
+            disk.ForgetLog();
         _passesNeeded = (target.Running?.Damage.ScrubPasses ?? 0) + 2;
         world.At(world.Scheduler.Now + s_look, "look after the damaged member", LookAfter);
         return true;
@@ -51,7 +60,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         string[] others = chance.Below(10) switch
         {
             0 => List(target.Options.LogDirectory, ".wal")[..^(kind == FaultKind.LostFile ? 1 : 0)],
-            3 when kind != FaultKind.LostFile => List(target.Options.LogDirectory, ".wal")[^1..],
+            3 or 4 or 5 when kind != FaultKind.LostFile => List(target.Options.LogDirectory, ".wal")[^1..],
             1 => List(target.Options.SnapDirectory, ".snap"),
             2 => [.. new[] { target.Options.ChecksumPath }.Where(target.Disk.FileExists)],
             _ => [],
@@ -59,7 +68,13 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         return others.Length > 0 ? chance.Pick(others) : target.Options.DatabasePath;
     }
 
-    private void Spoil(string path, bool isLog)
+    private void SyncNewestSegment()
+    {
+        using IFile file = target.Disk.OpenFile(List(target.Options.LogDirectory, ".wal")[^1], FileOpenMode.ReadWrite);
+        file.SyncData();
+    }
+
+    private void Spoil(string path)
     {
         if (kind == FaultKind.LostFile)
         {
@@ -70,8 +85,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         using IFile file = target.Disk.OpenFile(path, FileOpenMode.ReadWrite);
         byte[] content = new byte[file.Length];
         file.Read(0, content);
-        bool isTail = isLog && kind != FaultKind.FlippedBit && path == List(target.Options.LogDirectory, ".wal")[^1];
-        int used = isTail ? EndOfProvedRecords(file, path) : content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
+        int used = content.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
         if (used <= 0)
             return;
         int[] written = [.. Enumerable.Range(0, used).Where(offset => content[offset] != 0).DefaultIfEmpty()];
@@ -83,20 +97,6 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         else
             file.Write(page, Older(content, page, bytes));
         file.SyncData();
-    }
-
-    /// <summary>Zeros in the last two synced batches of a log are what a power cut leaves, too (docs/recover/damage.md#limits).</summary>
-    /// <returns>The end of the whole pages before those batches.</returns>
-    private static int EndOfProvedRecords(IFile file, string path)
-    {
-        var reader = new RecordReader([new Segment(file, default, path)]);
-        List<WalRecord> records = [];
-        while (reader.TryRead(out WalRecord record))
-            records.Add(record);
-        int lastState = records.FindLastIndex(Math.Max(records.Count - 2, 0), static each => each.Type == RecordType.State);
-        int entry =
-            records.FindLastIndex(Math.Max(lastState, 0), static each => each.Type is RecordType.Entry or RecordType.EncryptedEntries);
-        return entry < 0 ? 0 : (int)records[entry].Offset / PageBytes * PageBytes;
     }
 
     /// <summary>What a lost write leaves in a database: a sound page with the right number and other content.</summary>

@@ -114,4 +114,7 @@ internal enum FaultKind
 
     /// <summary>One background loop of a member, such as that of commits, compactions or slow watchers, gets no turn.</summary>
     LoopStall,
+
+    /// <summary>One machine is cut off, often until it needs a snapshot, and meanwhile users lose rights and passwords.</summary>
+    MissedRights,
 }

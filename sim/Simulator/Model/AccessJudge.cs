@@ -51,7 +51,7 @@ internal static class AccessJudge
 
         // "User name not found" may be a denial or a result.
         EtcdError? denial = FindDenial(error?.Message);
-        if (denial is not null && (during.Any(moment => In(moment) != Verdict.Allowed) || IsInvitationToRepeat(denial, during)))
+        if (denial is not null && during.Any(moment => In(moment) != Verdict.Allowed))
             return null;
         if (denial is null && error is not null && !Execution.Decides(error) && !s_results.Any(result => result.Message == error.Message))
             return null;
@@ -60,26 +60,6 @@ internal static class AccessJudge
             : JudgeAuthResponse(during, request, response, error);
         return problem is null ? null
             : $"{who} {problem}: {(object?)error?.Message ?? response?.Descriptor.Name} for {request.Descriptor.Name} {request}";
-    }
-
-    /// <param name="since">The states since the watch was asked for.</param>
-    public static string? JudgeWatch(IReadOnlyList<Moment> since, Login who, WatchCreateRequest watch, WatchResponse response)
-    {
-        if (response.Created)
-            return JudgeCall(since, who, watch, response, FindDenial(response.CancelReason));
-        Login running = who with { IsOfRunningWatch = true };
-        Verdict In(Moment moment, Login login) => login.Judge(Need.Of(watch, moment.Keys), moment.Access);
-
-        if (response.Events is [.., { Kv: var last }]
-            && !since.Any(moment => moment.Keys.Revision >= last.ModRevision && In(moment, running) != Verdict.Denied))
-        {
-            return $"{who} has no right for the event {last} of {watch}";
-        }
-        // A watch that began without authentication shows its credentials only when that is switched on.
-        Login judged = since.All(static moment => moment.Access.IsOn) ? running : who;
-        return FindDenial(response.CancelReason) is not null && since.All(moment => In(moment, judged) == Verdict.Allowed)
-            ? $"{who} has the right for {watch}, which is canceled: {response.CancelReason}"
-            : null;
     }
 
     /// <summary>Judges an entry of the log by the state in which it is applied. It has only the user's name.</summary>
@@ -94,10 +74,6 @@ internal static class AccessJudge
             ? $"{request.Descriptor.Name} {request} of \"{user}\" ends with \"{error?.Message}\", and should be {verdict}"
             : null;
     }
-
-    /// <summary>As in Go, a change of users or roles fails the calls that it overtakes, and clients repeat them.</summary>
-    private static bool IsInvitationToRepeat(EtcdError denial, IReadOnlyList<Moment> during) =>
-        denial == EtcdError.AuthOldRevision && during[0].Access.Revision != during[^1].Access.Revision;
 
     private static bool HasHadRight(
         IReadOnlyList<Moment> during, Login who, IMessage request, IMessage? response, Func<Moment, Verdict> judge)

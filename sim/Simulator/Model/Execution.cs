@@ -67,7 +67,7 @@ internal sealed class Execution
         Require(Enum.IsDefined(request.SortOrder), EtcdError.InvalidSortOption);
         bool isPast = request.Revision > 0 && Require(request.Revision >= _before.Compacted, EtcdError.Compacted)
             && Require(request.Revision <= _before.Revision, EtcdError.FutureRevision);
-        return Ranges.Read(isPast ? _before.Past[(int)request.Revision] : _keys, request);
+        return Ranges.Read(isPast ? _before.At(request.Revision)! : _keys, request);
     }
 
     private PutResponse Put(PutRequest request)

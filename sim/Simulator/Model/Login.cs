@@ -34,6 +34,9 @@ internal sealed record Login(Proof Proof, string User, string? Token, IReadOnlyL
     /// <summary>A watch that is running outlasts its token.</summary>
     public bool IsOfRunningWatch { get; init; }
 
+    /// <summary>The member has accepted the token, so none of the states that it judges by is older than the login.</summary>
+    public bool IsApplied { get; init; }
+
     public static Login ByCertificate(string name) => new(Proof.Certificate, name, Token: null, []);
 
     public Verdict Judge(IEnumerable<Need> needs, Access access) =>
@@ -61,7 +64,7 @@ internal sealed record Login(Proof Proof, string User, string? Token, IReadOnlyL
     private Verdict JudgeToken(Need need, Access then, Access now)
     {
         // The member has not applied the login yet.
-        if (now.Revision < then.Revision)
+        if (now.Revision < then.Revision && !IsApplied)
             return Verdict.Either;
         (Account old, Account? present) = (then.Users[User], now.Users.GetValueOrDefault(User));
         Verdict ofSamePassword = present?.PasswordSet == old.PasswordSet ? Verdict.Allowed : Verdict.Either;

@@ -14,8 +14,14 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    public Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken) =>
-        AskAsync(peerUrl, static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members)), cancellationToken);
+    public async Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        self.SilentUrls.Add(peerUrl);
+        PeerMembers members = await AskAsync(
+            peerUrl, static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members)), cancellationToken);
+        self.SilentUrls.Remove(peerUrl);
+        return members;
+    }
 
     public Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, answers => Task.FromResult(

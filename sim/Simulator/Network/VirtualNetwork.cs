@@ -35,6 +35,10 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
 
     public int Machines => _machines.Count;
 
+    /// <summary>The other machines that have run and been connected to this one for all its life.</summary>
+    public IEnumerable<SimMember> AlwaysReachedBy(SimMember machine) =>
+        _machines.Where(other => other != machine && ConnectedFor(machine, other) >= scheduler.Now - machine.LifeBegan);
+
     public void Add(SimMember machine) => _machines.Add(machine);
 
     /// <summary>The machine behind a peer URL; null if there is none.</summary>

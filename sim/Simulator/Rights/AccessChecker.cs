@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Cluster;
@@ -14,10 +15,10 @@ internal sealed class AccessChecker(World world)
 {
     private readonly List<Access> _states = [Access.Empty];
 
-    /// <summary>What looks wrong, and is judged again with the next state.</summary>
-    private readonly List<Action> _doubts = [];
-
     public Access Newest => _states[^1];
+
+    /// <summary>The state after each index.</summary>
+    public IReadOnlyList<Access> States => _states;
 
     public TokenLives Tokens { get; } = new();
 
@@ -25,18 +26,16 @@ internal sealed class AccessChecker(World world)
     /// <param name="keys">Before the entry.</param>
     /// <param name="logged">Null unless it is a request of the v3 API.</param>
     /// <param name="isKnown">False if the member was killed before it could report how the entry ended.</param>
-    public void Add(KeySpace keys, InternalRaftRequest? logged, EtcdError? error, bool isKnown = true)
-    {
+    public void Add(KeySpace keys, InternalRaftRequest? logged, EtcdError? error, bool isKnown = true) =>
         _states.Add(logged is not null && RequestOf(logged) is { } request
             ? Execute(new Moment(keys, Newest), logged.Header?.Username ?? "", request, error, isKnown)
             : Newest);
-        SettleDoubts();
-    }
 
-    public void SettleDoubts()
+    /// <inheritdoc cref="Checkers.StateChecker.Continue"/>
+    public void Continue(int index, Access access)
     {
-        _doubts.ForEach(static judge => judge());
-        _doubts.Clear();
+        _states.Clear();
+        _states.AddRange(Enumerable.Repeat(access, index + 1));
     }
 
     /// <summary>Notes what a member knows when a call reaches it.</summary>
@@ -73,11 +72,42 @@ internal sealed class AccessChecker(World world)
         return new Login(world.Plan.SignsTokens ? Proof.SignedToken : Proof.SimpleToken, login.Name, token, issuedIn);
     }
 
-    /// <summary>For a response that the member sends on a watch's stream.</summary>
-    public void Watched(OpenCall call, WatchCreateRequest watch, WatchResponse response)
+    /// <summary>For each message of RangeStream and Observe.</summary>
+    /// <param name="since">The member's index before it has checked this message.</param>
+    public void Streamed(OpenCall call, int since, IMessage request, IMessage message)
     {
-        Login who = call.Who with { Alive = call.Use.Judge() };
-        Check(call, call.Applied, since => AccessJudge.JudgeWatch(since, who, watch, response));
+        Login who = call.WhoNow;
+        if (message is LeaderResponse leader)
+            Check(call, since, states => StreamJudge.JudgeLeader(states, who, (LeaderRequest)request, leader));
+        else if (world.Plan.ChangesUsers)
+            Check(call, since, states => StreamJudge.JudgeChunk(states, who, (RangeRequest)request, (RangeStreamResponse)message));
+    }
+
+    /// <summary>For the error that ends a stream after some messages.</summary>
+    /// <inheritdoc cref="Streamed"/>
+    public void CutOff(OpenCall call, int since, IMessage request, EtcdError error)
+    {
+        Login who = call.WhoNow;
+        if (AccessJudge.FindDenial(error.Message) is not null)
+            Check(call, since, states => AccessJudge.JudgeCall(states, who, request, response: null, error));
+    }
+
+    /// <param name="judge">Gets the states from the index <paramref name="first"/> on, and returns what is wrong.</param>
+    public void Check(OpenCall call, int first, Func<Moment[], string?> judge)
+    {
+        string? Judge() => During(first) is [_, ..] during ? judge(during) : null;
+
+        void Report()
+        {
+            if (Judge() is { } wrong)
+                world.Findings.Add("rights: wrong response", $"{call.Machine.Name}, at index {call.Applied} of {call.Published}: {wrong}");
+        }
+
+        // A member that is preempted in an entry has shown its effect, which the model gets when that entry ends.
+        if (!world.Plan.Preempts)
+            Report();
+        else if (Judge() is not null)
+            world.States.JudgeWithNextState(Report);
     }
 
     private static Excuse? ExcuseFor(OpenCall call, IMessage request, EtcdError? denial) => request switch
@@ -97,23 +127,6 @@ internal sealed class AccessChecker(World world)
         if (wrong is not null && isKnown)
             world.Findings.Add("rights: wrong entry", wrong);
         return expected?.After ?? before.Access;
-    }
-
-    private void Check(OpenCall call, int first, Func<Moment[], string?> judge)
-    {
-        string? Judge() => During(first) is [_, ..] during ? judge(during) : null;
-
-        void Report()
-        {
-            if (Judge() is { } wrong)
-                world.Findings.Add("rights: wrong response", $"{call.Machine.Name}, at index {call.Applied} of {call.Published}: {wrong}");
-        }
-
-        // A member that is preempted in an entry has shown its effect, which the model gets when that entry ends.
-        if (!world.Plan.Preempts)
-            Report();
-        else if (Judge() is not null)
-            _doubts.Add(Report);
     }
 
     private bool UsesTheToken(OpenCall call, IMessage request) =>
@@ -139,7 +152,7 @@ internal sealed class AccessChecker(World world)
     };
 
     /// <summary>The log has only a hash, so the few passwords that clients use are tried.</summary>
-    private static string PasswordOf(string plain, string hash) => hash.Length == 0 ? plain
+    public static string PasswordOf(string plain, string hash) => hash.Length == 0 ? plain
         : Array.Find(RandomRights.Passwords, password =>
             BCrypt.Net.BCrypt.Verify(password, Encoding.ASCII.GetString(Convert.FromBase64String(hash))))
             ?? "none that a client has sent";
@@ -148,4 +161,8 @@ internal sealed class AccessChecker(World world)
 /// <param name="Applied">The member's own index when the call reached it.</param>
 /// <param name="Published">The cluster's index at that time.</param>
 internal sealed record OpenCall(
-    SimMember Machine, Login Who, bool AdmitsLegacyClients, int Applied, int Published, TokenUse Use, bool HadLeader);
+    SimMember Machine, Login Who, bool AdmitsLegacyClients, int Applied, int Published, TokenUse Use, bool HadLeader)
+{
+    /// <summary>The credentials, with what time and restarts have done to them until now.</summary>
+    public Login WhoNow => Who with { Alive = Use.Judge() };
+}

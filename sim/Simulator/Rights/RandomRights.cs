@@ -1,5 +1,6 @@
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Elections;
+using Etcd.Protocol.Kv;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Model;
@@ -109,14 +110,61 @@ internal sealed class RandomRights(SimRandom chance, Func<Moment> now)
         _ => NearTheLimit(user, OnKeys, static drawn => drawn.Request),
     };
 
-    public WatchCreateRequest Watch(string user) => NearTheLimit(user, () =>
+    /// <param name="lacks">How many rights it should lack; null for none or one.</param>
+    public WatchCreateRequest Watch(string user, int? lacks = null) => NearTheLimit(user, () =>
     {
         (ByteString key, ByteString end) = Range();
         return new WatchCreateRequest { Key = key, RangeEnd = end, PrevKv = chance.Chance(5000), StartRevision = Past() };
-    }, static watch => watch);
+    }, static watch => watch, lacks);
+
+    /// <summary>A stream other than a watch.</summary>
+    public Drawn Stream(string user) => NearTheLimit(user, () => chance.Below(3) switch
+    {
+        0 => new Drawn("Election/Observe", new LeaderRequest { Name = s_lock }),
+        1 => new Drawn("Lease/LeaseKeepAlive", new LeaseKeepAliveRequest { ID = Lease() }),
+        _ => new Drawn("KV/RangeStream", Read(widest: s_keys.Length)),
+    }, static drawn => drawn.Request, lacks: chance.Chance(7500) ? 0 : 1);
+
+    /// <summary>A change that takes from a user the right to a request, or else a new password.</summary>
+    /// <param name="request">Null for any of the user's rights.</param>
+    /// <returns>The change, and what gives the right back.</returns>
+    public (Drawn Change, Drawn? Undo) Revocation(string user, IMessage? request)
+    {
+        (KeySpace keys, Access access) = now();
+        Account? account = access.Users.GetValueOrDefault(user);
+        List<(Drawn Change, Drawn? Undo)> choices = [];
+        foreach (string role in account?.Roles ?? [])
+        {
+            choices.Add((
+                Auth(new AuthUserRevokeRoleRequest { Name = user, Role = role }),
+                Auth(new AuthUserGrantRoleRequest { User = user, Role = role })));
+            choices.AddRange((access.Roles.GetValueOrDefault(role) ?? []).Select(granted => (
+                Auth(new AuthRoleRevokePermissionRequest { Role = role, Key = granted.Key, RangeEnd = granted.RangeEnd }),
+                (Drawn?)Auth(new AuthRoleGrantPermissionRequest { Name = role, Perm = granted }))));
+        }
+        choices.RemoveAll(choice => request is not null
+            && Need.Of(request, keys).All(need => need.IsMetBy(user, access.Execute(choice.Change.Request)!.After)));
+        return choices.Count > 0 && chance.Chance(7000) ? chance.Pick(choices) : (NewPassword(user), null);
+    }
+
+    public Drawn NewPassword(string user) => Auth(new AuthUserChangePasswordRequest
+    {
+        Name = user,
+        Password = now().Access.Users.GetValueOrDefault(user)?.Password == "one" ? "two" : "one",
+    });
 
     /// <summary>A write by somebody else, for watches and leases to show.</summary>
     public Drawn Noise() => new("KV/Put", Put());
+
+    /// <summary>A write that a running watch or Observe shows.</summary>
+    public Drawn NoiseFor(IMessage? stream)
+    {
+        Need.Keys queue = Need.ReadQueue(s_lock);
+        KeyValue[] keys = now().Keys.Keys;
+        ByteString? key = stream is not LeaderRequest ? (stream as WatchCreateRequest)?.Key
+            : keys[Ranges.Find(keys, queue.Key, queue.End)].MinBy(static pair => pair.CreateRevision)?.Key ?? queue.Key;
+        return key is null ? Noise() : new("KV/Put", new PutRequest { Key = key, Value = Value() });
+    }
 
     private static Drawn Auth(IMessage request) => new(
         "Auth/" + request.Descriptor.Name switch
@@ -135,11 +183,11 @@ internal sealed class RandomRights(SimRandom chance, Func<Moment> now)
     }
 
     /// <summary>Prefers a request that lacks no right or just one, because any check at all would reject one that lacks many.</summary>
-    private T NearTheLimit<T>(string user, Func<T> draw, Func<T, IMessage> requestOf)
+    private T NearTheLimit<T>(string user, Func<T> draw, Func<T, IMessage> requestOf, int? lacks = null)
     {
-        (Moment moment, int wanted) = (now(), chance.Below(2));
+        (Moment moment, int wanted) = (now(), lacks ?? chance.Below(2));
         T drawn = draw();
-        for (int left = chance.Below(8); left > 0; left--, drawn = draw())
+        for (int left = lacks is null ? chance.Below(8) : 16; left > 0; left--, drawn = draw())
         {
             if (Need.Of(requestOf(drawn), moment.Keys).Count(need => !need.IsMetBy(user, moment.Access)) == wanted)
                 break;
@@ -210,9 +258,9 @@ internal sealed class RandomRights(SimRandom chance, Func<Moment> now)
         }
     }
 
-    private RangeRequest Read()
+    private RangeRequest Read(int widest = 3)
     {
-        (ByteString key, ByteString end) = Range();
+        (ByteString key, ByteString end) = Range(widest);
         return new RangeRequest
         {
             Key = key,

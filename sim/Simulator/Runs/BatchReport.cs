@@ -6,6 +6,9 @@ namespace Etcd.Simulation.Runs;
 /// <summary>Adds up many runs.</summary>
 internal sealed class BatchReport
 {
+    /// <summary>A smaller batch cannot measure 2 %, so it is held to the counts of this one.</summary>
+    private const int LeastSeeds = 50;
+
     private readonly SortedDictionary<FaultKind, int> _faults = [];
     private readonly SortedDictionary<string, int> _findings = new(StringComparer.Ordinal), _reached = new(StringComparer.Ordinal);
     private readonly Dictionary<Excuse, int> _excuses = Excuse.All.ToDictionary(static excuse => excuse, static _ => 0);
@@ -15,8 +18,8 @@ internal sealed class BatchReport
 
     public int FailedSeeds { get; private set; }
 
-    /// <summary>Two seeds more than the cap are allowed, so that chance does not fail a small batch.</summary>
-    public IEnumerable<Excuse> OverusedExcuses => Excuse.All.Where(excuse => _excuses[excuse] > 2 + (_seeds * excuse.CapPercent / 100));
+    public IEnumerable<Excuse> OverusedExcuses =>
+        Excuse.All.Where(excuse => _excuses[excuse] * 100 > Math.Max(_seeds, LeastSeeds) * excuse.CapPercent);
 
     public bool HasPassed => FailedSeeds == 0 && !OverusedExcuses.Any();
 

@@ -88,7 +88,6 @@ internal sealed class ClusterRun
     {
         Configure(founders: 1);
         _world.Log.Suspend();
-        _world.Excuses.Add(Excuse.RebuiltWithoutModel);
         var checker = new RebuildChecker(disaster, _world);
         if (new Rebuild(disaster, _world).Run() is { } promise)
             checker.CheckStart(promise);
@@ -214,12 +213,8 @@ internal sealed class ClusterRun
             new LeaseClient(i, _world).Start();
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
-        // A rebuilt cluster has no model.
-        if (_plan.ChangesUsers && _world.Former is null)
-        {
-            new Administrator(_world).Start();
-            Array.ForEach(RandomRights.Users, user => new Visitor(user, _world).Start());
-        }
+        _world.Users = _plan.ChangesUsers ? new UserLoad(_world) : null;
+        _world.Users?.Start();
         new BarrierChecker(_world).Start();
         _operator.Start();
         _world.Managed?.Start();
@@ -292,7 +287,7 @@ internal sealed class ClusterRun
         Findings findings = _world.Findings;
         if (!Failed())
         {
-            _world.Rights.SettleDoubts();
+            _world.States.SettleDoubts();
             _world.States.Alarms.SettleDoubts();
         }
         if (!Failed())

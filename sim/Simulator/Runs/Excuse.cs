@@ -38,10 +38,6 @@ internal sealed record Excuse(string Name, string Condition, int CapPercent)
         "forgotten checkpoint", "Members differ only in checkpoints of leases, which are not stored before cluster version 3.6",
         CapPercent: 30);
 
-    public static Excuse RebuiltWithoutModel { get; } = new(
-        "rebuilt without a model", "A rebuilt cluster's log does not begin with an empty store, so only its members are compared",
-        CapPercent: 25);
-
     public static Excuse ForwardedToken { get; } = new(
         "forwarded token", "A denial. As in Go, a promotion goes to the leader with its token, which the leader may have forgotten",
         CapPercent: 5);
@@ -53,6 +49,6 @@ internal sealed record Excuse(string Name, string Condition, int CapPercent)
     public static IReadOnlyList<Excuse> All { get; } =
     [
         StrandedLastVoter, OrphanedTimeline, QuorumChanged, UndecidedHistory, RepeatedRequestId, HalfAppliedLease, LeftoverDamage,
-        ForgottenCheckpoint, RebuiltWithoutModel, ForwardedToken, DeniedWithoutLeader,
+        ForgottenCheckpoint, ForwardedToken, DeniedWithoutLeader,
     ];
 }

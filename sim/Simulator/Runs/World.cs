@@ -75,6 +75,9 @@ internal sealed class World
 
     public AccessChecker Rights { get; }
 
+    /// <summary>Null unless the run has clients that change and use rights.</summary>
+    public UserLoad? Users { get; set; }
+
     public FaultInjector Faults { get; }
 
     /// <summary>How often each method of the API has reached a member.</summary>
@@ -232,8 +235,6 @@ internal sealed class World
         Members.Add(member);
         member.Started += _feeds.Follow;
         member.Witness = new Witness(this, member);
-        if (Former is not null)
-            _ = new Chronicler(member, this);
         return member;
     }
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
 
@@ -12,7 +13,7 @@ public sealed class RangeStream
     private readonly ReadOnlyMemory<byte> _request;
     private readonly int _targetBytes;
     private byte[]? _from;
-    private long _pairs = FirstChunkPairs;
+    private long _pairs = Limit.Of(FirstChunkPairs, least: 1);
     private long _left;
     private long _current;
     private long _revision;

@@ -43,9 +43,10 @@ internal sealed class RunningWatch(Door door, Login who, WatchCreateRequest requ
         {
             { Canceled: true } when since.Exists(IsClosed) => null,
             { Canceled: true } when AccessJudge.FindDenial(response.CancelReason) is null => "a watch is canceled without a denial",
+            { Canceled: true } => StreamJudge.JudgeCancellation(since, untilCreated: 1, who, request, response),
             { Events.Count: > 0 } when IsClosed(history.Now) => "a closed door shows an event",
             _ when !History.KeysIn(response).All(IsWatched) => "an event is outside the watched range",
-            _ => AccessJudge.JudgeWatch(since, who, request, response),
+            _ => StreamJudge.JudgeEvents(since, who, request, response),
         };
     }
 }

@@ -9,12 +9,11 @@ public sealed class PastReadTests
     [Theory]
     [InlineData(8)]
     [InlineData(9, "read of nowhere")]
-    public void LastRevision_CompactedBeforeAWatchShowedIt_MayHaveBeenRead(long revision, params string[] expected)
+    public void LastRevision_BeforeTheLogOfARebuiltClusterBegins_MayHaveBeenRead(long revision, params string[] expected)
     {
         (var findings, var history) = (new Findings(), new History());
         var log = new RevisionLog(findings);
-        log.BeginAfter(7);
-        log.Compacted(8);
+        log.BeginAfter(8);
         history.Add(new PastRead(revision, revision, []) { Reader = "a client" });
 
         new RevisionChecker(log, findings).Check(history);

@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using Etcd.Protocol.Kv;
+using Etcd.Protocol.Rpc;
+using Etcd.Simulation.Checkers;
+using Etcd.Simulation.Model;
+using Etcd.Simulation.Rights;
+using Etcd.Simulation.Runs;
+using Etcd.Store;
+using Etcd.Store.Auth;
+using Member = Etcd.Server.Member;
+
+namespace Etcd.Simulation.Rebuilding;
+
+/// <summary>The state from which the model of a rebuilt cluster continues.</summary>
+/// <remarks>Users, roles and the promised revisions come from the lost cluster's model. The rest comes from a member, because its start has
+/// already applied entries. <see cref="RebuildChecker"/> has compared its newest keys with the lost cluster's.</remarks>
+internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms, V2Tree V2)
+{
+    /// <returns>Null if the member has users or roles that the lost cluster did not have at the promised revision.</returns>
+    public static RestoredModel? Of(Member member, World lost, Promise promise)
+    {
+        StoreRooms rooms = member.Rooms;
+        return FindAccess(rooms.Auth.Current, lost, promise) is not { } access ? null : new RestoredModel(
+            ReadKeys(member, lost.States.Model[^1], promise), access,
+            new Alarms([.. rooms.Alarms.Get(AlarmType.None).Select(static alarm => (alarm.Alarm, alarm.MemberID))]),
+            lost.States.V2.Read(rooms.V2));
+    }
+
+    private static KeySpace ReadKeys(Member member, KeySpace lost, Promise promise)
+    {
+        long oldest = Math.Max(member.Kv.CompactedRevision, 1);
+        ImmutableList<KeyValue[]> past = [];
+        for (long revision = oldest; revision <= member.Kv.CurrentRevision; revision++)
+            past = past.Add((revision <= promise.Revision ? lost.At(revision) : null) ?? [.. RebuildChecker.ReadAll(member, revision)]);
+        var leases = member.Rooms.Leases.List().ToImmutableSortedDictionary(
+            static id => id, id => member.Rooms.Leases.TimeToLive(id, withKeys: false, now: TimeSpan.Zero)!.Value.GrantedSeconds);
+        return new KeySpace(past, member.Kv.CompactedRevision, leases, []) { Oldest = oldest };
+    }
+
+    /// <summary>A restore stops at its revision, and a survivor's log is applied to its end.</summary>
+    private static Access? FindAccess(AuthView restored, World lost, Promise promise) => lost.Rights.States
+        .Where((_, index) => lost.States.Model[index].Revision is var revision
+            && (promise.MemberId is null ? revision == promise.Revision : revision >= promise.Revision))
+        .DefaultIfEmpty(lost.Rights.Newest).Distinct().LastOrDefault(access => IsSame(access, restored));
+
+    private static bool IsSame(Access model, AuthView view) => (model.IsOn, model.Revision) == (view.Enabled, view.Revision)
+        && model.Users.Keys.SequenceEqual(view.Users.Keys) && model.Roles.Keys.SequenceEqual(view.Roles.Keys)
+        && model.Roles.All(role => role.Value.SequenceEqual(view.Roles[role.Key].KeyPermission))
+        && model.Users.All(user => view.Users[user.Key] is var stored && user.Value.Roles.SequenceEqual(stored.Roles)
+            && user.Value.Password == (stored.Password.IsEmpty ? null : AccessChecker.PasswordOf("", stored.Password.ToBase64())));
+}

@@ -13,6 +13,9 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
     /// <summary>The fix for <see cref="DescribeJoined"/>.</summary>
     public const string JoinedFix = "put a line break before -----BEGIN";
 
+    /// <summary>The fix for <see cref="DescribeBroken"/>.</summary>
+    public const string BrokenFix = "copy that block again, whole and without indentation, or delete it";
+
     private const string Begin = "-----BEGIN ";
     private const string End = "-----END ";
     private const string Dashes = "-----";
@@ -55,6 +58,27 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
     public static string? DescribeJoined(ReadOnlySpan<char> text) => text.IndexOf(Dashes + Begin) is var at and >= 0
         ? $"has the end of one block and the beginning of the next on line {text[..at].Count('\n') + 1}"
         : null;
+
+    /// <summary>Finds the remains of a block that <see cref="ReadAll"/> skips, such as an indented one, or one without its last line. A
+    /// line that begins with <c>#</c> has been switched off on purpose.</summary>
+    /// <returns>Null, or words that continue a sentence about the file.</returns>
+    public static string? DescribeBroken(ReadOnlySpan<char> text)
+    {
+        for (ReadOnlySpan<char> rest = text; !rest.IsEmpty;)
+        {
+            int start = text.Length - rest.Length;
+            bool hasBlock = TryRead(rest, out _, out ReadOnlySpan<char> after);
+            ReadOnlySpan<char> skipped = hasBlock ? rest[..rest[..^after.Length].LastIndexOf(Begin)] : rest;
+            for (int number = 1; !skipped.IsEmpty; number++)
+            {
+                ReadOnlySpan<char> line = TakeLine(ref skipped).TrimStart();
+                if (!line.StartsWith('#') && (line.Contains("--BEGIN", StringComparison.Ordinal) || line.Contains("--END", StringComparison.Ordinal)))
+                    return $"has a broken PEM block at line {text[..start].Count('\n') + number}";
+            }
+            rest = hasBlock ? after : [];
+        }
+        return null;
+    }
 
     /// <summary>Rewrites a text whose blocks are joined, or are all indented or on one line, as YAML and shells leave them. Go finds no
     /// block there, so a server must not use this for the CAs that it trusts.</summary>

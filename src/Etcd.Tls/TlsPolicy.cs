@@ -65,7 +65,7 @@ public sealed class TlsPolicy : IDisposable
                 $"add {settings.Flag("client-cert-auth")} and {settings.Flag("trusted-ca-file")}, or remove {flag} to admit everybody");
         }
         NamedFile caFile = new(settings.TrustedCaFile, settings.Flag("trusted-ca-file")), crlFile = new(settings.CrlFile, settings.CrlFlag);
-        _authorities = Watch("CA bundle", caFile, AuthorityBundle.Read, AuthorityBundle.StandIn, log);
+        _authorities = Watch("CA bundle", caFile, file => AuthorityBundle.Read(file, log), AuthorityBundle.StandIn, log);
         if (!settings.ReloadsTrustedCa)
             _authorities?.Freeze();
         _revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
@@ -89,6 +89,9 @@ public sealed class TlsPolicy : IDisposable
     /// both. Null if there is no such file.</summary>
     public TlsConfigException? TrustFailure =>
         _authorities?.Current.Failure ?? (Settings.DemandsClientCertificate ? _revoked?.Current.Failure : null);
+
+    /// <summary>Why a CA of the CA file is not trusted, although others are; null if all are.</summary>
+    public TlsConfigException? LostAuthority => _authorities?.Current.Loss;
 
     /// <summary>Why the other side may not get the certificates that follow our own in its file; null if it does, or there are none.
     /// </summary>

@@ -43,6 +43,13 @@ public sealed class ReaderTests
     public void AlternativeNames_HaveOneReader() =>
         Assert.Empty(Matching(@"X509SubjectAlternativeNameExtension|MatchesHostname\(|EnumerateDnsNames\("));
 
+    /// <summary>The framework's object only carries a certificate through a handshake.</summary>
+    [Fact]
+    public void Handshakes_TakeNoExtensionOrVerdictFromTheFramework() => Assert.DoesNotContain(
+        Matching(@"X509\w+Extension\b|\.Extensions\[|SslPolicyErrors\.|CertificateReader\."),
+        static path => path.Split('/')[1] is "Etcd.Tls" or "Etcd.Networking" or "Etcd.Archive.Stores" or "Etcd.Http" or "Etcd.Api"
+            && !path.EndsWith("SelfSignedFiles.cs", StringComparison.Ordinal));
+
     private static IEnumerable<string> Exempt() => s_exempt.Values.SelectMany(static paths => paths);
 
     private static string[] Matching(string pattern) =>

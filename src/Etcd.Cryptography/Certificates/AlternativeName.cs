@@ -1,4 +1,3 @@
-using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
@@ -20,25 +19,20 @@ public readonly record struct AlternativeName(int Kind, ReadOnlyMemory<byte> Val
     public static IReadOnlyList<AlternativeName> ReadAll(ReadOnlyMemory<byte> der)
     {
         var names = new List<AlternativeName>();
-        try
+        DerReader list = new DerReader(der, "invalid subject alternative names").Open();
+        while (list.HasData)
         {
-            for (AsnReader list = new AsnReader(der, AsnEncodingRules.BER).ReadSequence(); list.HasData; list.ReadEncodedValue())
-            {
-                Asn1Tag tag = list.PeekTag();
-                // Go skips a text or an address that has any other tag than the exact one.
-                if (tag.TagClass != TagClass.ContextSpecific || (tag.IsConstructed && tag.TagValue is Mail or Dns or Uri or Address))
-                    continue;
-                var name = new AlternativeName(tag.TagValue, list.PeekContentBytes());
-                if (name is { Kind: Address, Value.Length: not (4 or 16) })
-                    throw RefusedCertificateException.Malformed($"cannot parse IP address of length {name.Value.Length}");
-                if (name.Kind is Mail or Dns or Uri && !Ascii.IsValid(name.Value.Span))
-                    throw RefusedCertificateException.Malformed("SAN dNSName is malformed");
-                names.Add(name);
-            }
-        }
-        catch (AsnContentException)
-        {
-            throw RefusedCertificateException.Malformed("invalid subject alternative names");
+            ReadOnlyMemory<byte> value = list.ReadAny(out byte tag);
+            var name = new AlternativeName(tag & 0x1F, value);
+            bool isKnown = name.Kind is Mail or Dns or Uri or Address;
+            // Go skips a text or an address that has any other tag than the exact one.
+            if (tag != DerReader.Field + name.Kind && (isKnown || tag != DerReader.ConstructedField + name.Kind))
+                continue;
+            if (name is { Kind: Address, Value.Length: not (4 or 16) })
+                throw RefusedCertificateException.Malformed($"cannot parse IP address of length {name.Value.Length}");
+            if (name.Kind is Mail or Dns or Uri && !Ascii.IsValid(name.Value.Span))
+                throw RefusedCertificateException.Malformed("SAN dNSName is malformed");
+            names.Add(name);
         }
         return names;
     }

@@ -1,26 +1,23 @@
-using System.Formats.Asn1;
+using System.Text;
 using Etcd.GoText;
 
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>What the extensions of a certificate say, read by Go's rules.</summary>
-internal sealed class CertificateExtensions
+/// <remarks>Compat: Go ignores what follows the fields that it knows, except in name constraints.</remarks>
+public sealed class CertificateExtensions
 {
-    private const string AuthorityAccess = "1.3.6.1.5.5.7.1.1";
+    private const string AuthorityAccess = "1.3.6.1.5.5.7.1.1", Ocsp = "1.3.6.1.5.5.7.48.1", Issuers = "1.3.6.1.5.5.7.48.2";
+    private const int Uri = DerReader.Field + AlternativeName.Uri;
 
-    private static readonly Asn1Tag s_first = new(TagClass.ContextSpecific, 0);
+    private readonly List<(string Method, string Url)> _access = [];
 
     private CertificateExtensions()
     {
     }
 
-    public static CertificateExtensions None { get; } = new();
-
     /// <summary>Null without a basicConstraints extension.</summary>
     public bool? IsAuthority { get; private set; }
-
-    /// <summary>How many intermediates may follow; -1 for any number.</summary>
-    public long PathLength { get; private set; } = -1;
 
     /// <summary>False if the key may not sign certificates; true without a keyUsage extension.</summary>
     public bool AllowsSigning { get; private set; } = true;
@@ -32,117 +29,158 @@ internal sealed class CertificateExtensions
     /// <summary>Object identifiers; none at all means every usage.</summary>
     public IReadOnlyList<string> Usages { get; private set; } = [];
 
+    public IEnumerable<string> OcspUrls => UrlsFor(Ocsp);
+
+    /// <summary>Where the issuer's certificate is published.</summary>
+    public IEnumerable<string> IssuerUrls => UrlsFor(Issuers);
+
+    internal static CertificateExtensions None { get; } = new();
+
+    /// <summary>How many intermediates may follow; -1 for any number.</summary>
+    internal long PathLength { get; private set; } = -1;
+
+    /// <summary>There is a keyUsage extension without digitalSignature. Go does not look at that, but OpenSSL does.</summary>
+    internal bool LacksDigitalSignature { get; private set; }
+
     /// <summary>Null without the extension.</summary>
-    public IReadOnlyList<AlternativeName>? AlternativeNames { get; private set; }
+    internal IReadOnlyList<AlternativeName>? AlternativeNames { get; private set; }
 
-    public ReadOnlyMemory<byte> AlternativeNamesDer { get; private set; }
+    internal ReadOnlyMemory<byte> AlternativeNamesDer { get; private set; }
 
-    public NameConstraints? NameConstraints { get; private set; }
+    internal NameConstraints? NameConstraints { get; private set; }
 
-    public PolicyRules Policies { get; } = new();
+    internal PolicyRules Policies { get; } = new();
 
     /// <summary>There is a critical extension that this verifier does not know.</summary>
-    public bool HasUnknownCritical { get; private set; }
+    internal bool HasUnknownCritical { get; private set; }
+
+    /// <param name="usage">The object identifier of an extended key usage.</param>
+    public bool Allows(string usage) => Usages.Count == 0 || Usages.Contains(usage) || Usages.Contains(KeyUsages.Any);
 
     /// <exception cref="RefusedCertificateException">An extension is there twice, or Go refuses its contents.</exception>
-    /// <exception cref="AsnContentException">Not a list of extensions.</exception>
-    public static CertificateExtensions Read(AsnReader list)
+    internal static CertificateExtensions Read(DerReader list)
     {
         var extensions = new CertificateExtensions();
         var seen = new HashSet<string>(StringComparer.Ordinal);
         while (list.HasData)
         {
-            AsnReader extension = list.ReadSequence();
-            string type = CertificateFields.ReadType(extension);
-            bool isCritical = extension.PeekTag().HasSameClassAndValue(Asn1Tag.Boolean) && extension.ReadBoolean();
+            DerReader extension = list.Open();
+            string type = extension.ReadOid();
+            bool isCritical = extension.ReadOptionalBoolean();
             if (!seen.Add(type))
                 throw RefusedCertificateException.Malformed($"certificate contains duplicate extension with OID \"{type}\"");
-            try
-            {
-                extensions.HasUnknownCritical |= !extensions.TryTake(type, extension.ReadOctetString(), isCritical) && isCritical;
-            }
-            catch (AsnContentException)
-            {
-                throw RefusedCertificateException.Malformed($"malformed extension with OID \"{type}\"");
-            }
+            extensions.HasUnknownCritical |= !extensions.TryTake(type, extension.Read(DerReader.OctetString), isCritical) && isCritical;
         }
         return extensions;
     }
 
-    /// <returns>False if the extension is unknown.</returns>
-    private bool TryTake(string type, byte[] value, bool isCritical)
+    /// <returns>False if the extension is unknown, or has something that this verifier does not apply.</returns>
+    private bool TryTake(string type, ReadOnlyMemory<byte> value, bool isCritical)
     {
-        var reader = new AsnReader(value, AsnEncodingRules.DER);
         switch (type)
         {
             case "2.5.29.14":
                 RefuseCritical(isCritical, "subject key identifier");
-                SubjectKeyId = reader.ReadOctetString();
+                SubjectKeyId = new DerReader(value, "invalid subject key identifier").Read(DerReader.OctetString);
                 return true;
             case "2.5.29.15":
-                // Bit 5 is keyCertSign. No bit at all counts as no extension, as in Go.
-                byte[] bits = reader.ReadBitString(out _);
-                AllowsSigning = !bits.AsSpan().ContainsAnyExcept((byte)0) || (bits[0] & 0x04) != 0;
+                ReadKeyUsage(new DerReader(value, "invalid key usage").ReadBits(out _).Span);
                 return true;
             case AlternativeName.Oid:
-                (AlternativeNames, AlternativeNamesDer) = (AlternativeName.ReadAll(value), value);
-                foreach (AlternativeName name in AlternativeNames)
-                {
-                    if (name.Kind == AlternativeName.Uri && NameSyntax.HostOf(name.Text) is null)
-                        throw RefusedCertificateException.Malformed($"cannot parse URI {GoQuote.Of(name.Text)}");
-                }
-                return AlternativeNames.Any(static name => name.Kind is AlternativeName.Mail or AlternativeName.Dns or AlternativeName.Uri or AlternativeName.Address);
+                return TryTakeNames(value);
             case "2.5.29.19":
-                AsnReader constraints = reader.ReadSequence();
-                IsAuthority = constraints.HasData && constraints.PeekTag().HasSameClassAndValue(Asn1Tag.Boolean) && constraints.ReadBoolean();
-                if (constraints.HasData && (!constraints.TryReadInt64(out long length) || (PathLength = length) < 0))
-                    throw RefusedCertificateException.Malformed("invalid basic constraints");
+                ReadBasicConstraints(new DerReader(value, "invalid basic constraints").Open());
                 return true;
-            case "2.5.29.30":
-                NameConstraints = NameConstraints.Read(reader.ReadSequence());
+            case NameConstraints.Oid:
+                NameConstraints = NameConstraints.Read(value);
                 return !NameConstraints.HasUnknownKind;
+            case "2.5.29.31":
+                CheckDistributionPoints(new DerReader(value, "invalid CRL distribution point").Open());
+                return true;
             case "2.5.29.32":
-                Policies.ReadPolicies(reader.ReadSequence());
+                Policies.ReadPolicies(new DerReader(value, "invalid certificate policies").Open());
                 return true;
             case "2.5.29.33":
-                Policies.ReadMappings(reader.ReadSequence());
-                return true;
-            case "2.5.29.36":
-                Policies.ReadConstraints(reader.ReadSequence());
-                return true;
-            case "2.5.29.54":
-                Policies.ReadInhibitAny(reader);
+                Policies.ReadMappings(new DerReader(value, "invalid policy mappings extension").Open());
                 return true;
             case "2.5.29.35":
                 RefuseCritical(isCritical, "authority key identifier");
-                AsnReader identifier = reader.ReadSequence();
-                if (identifier.HasData && identifier.PeekTag().HasSameClassAndValue(s_first))
-                    AuthorityKeyId = identifier.ReadOctetString(s_first);
+                DerReader identifier = new DerReader(value, "invalid authority key identifier").Open();
+                AuthorityKeyId = identifier.Has(DerReader.Field) ? identifier.Read(DerReader.Field) : default;
+                return true;
+            case "2.5.29.36":
+                Policies.ReadConstraints(new DerReader(value, "invalid policy constraints extension").Open());
                 return true;
             case "2.5.29.37":
-                Usages = ReadUsages(reader.ReadSequence());
+                Usages = ReadUsages(new DerReader(value, "invalid extended key usages").Open());
+                return true;
+            case "2.5.29.54":
+                Policies.ReadInhibitAny(new DerReader(value, "invalid inhibit any policy extension"));
                 return true;
             case AuthorityAccess:
                 RefuseCritical(isCritical, "authority info access");
-                for (AsnReader list = reader.ReadSequence(); list.HasData;)
-                    CertificateFields.ReadType(list.ReadSequence());
-                return true;
-            case "2.5.29.31":
-                CheckDistributionPoints(reader.ReadSequence());
+                ReadAccess(new DerReader(value, "invalid authority info access").Open());
                 return true;
             default:
                 return false;
         }
     }
 
-    /// <summary>Nothing is fetched from them, but Go reads a certificate only if each point has a full name or none.</summary>
-    private static void CheckDistributionPoints(AsnReader list)
+    private bool TryTakeNames(ReadOnlyMemory<byte> value)
+    {
+        (AlternativeNames, AlternativeNamesDer) = (AlternativeName.ReadAll(value), value);
+        foreach (AlternativeName name in AlternativeNames)
+        {
+            if (name.Kind == AlternativeName.Uri && NameSyntax.HostOf(name.Text) is null)
+                throw RefusedCertificateException.Malformed($"cannot parse URI {GoQuote.Of(name.Text)}");
+        }
+        return AlternativeNames.Any(static name =>
+            name.Kind is AlternativeName.Mail or AlternativeName.Dns or AlternativeName.Uri or AlternativeName.Address);
+    }
+
+    /// <summary>There are nine usages. None of them counts as no extension, as in Go.</summary>
+    private void ReadKeyUsage(ReadOnlySpan<byte> bits)
+    {
+        const int DigitalSignature = 0x80, KeyCertSign = 0x04;
+        int first = bits.IsEmpty ? 0 : bits[0];
+        AllowsSigning = (first & KeyCertSign) != 0 || (first == 0 && bits is not [_, >= 0x80, ..]);
+        LacksDigitalSignature = (first & DigitalSignature) == 0;
+    }
+
+    private void ReadBasicConstraints(DerReader fields)
+    {
+        IsAuthority = fields.ReadOptionalBoolean();
+        if (!fields.Has(DerReader.Integer))
+            return;
+        PathLength = fields.ReadInt64();
+        fields.Require(PathLength >= 0);
+    }
+
+    /// <summary>Go takes any bytes as a URL here, and so do we.</summary>
+    private void ReadAccess(DerReader list)
     {
         while (list.HasData)
         {
-            AsnReader point = list.ReadSequence();
-            if (point.HasData && point.PeekTag().HasSameClassAndValue(s_first))
-                point.ReadSequence(s_first).ReadSequence(s_first);
+            DerReader access = list.Open();
+            string method = access.ReadOid();
+            if (access.Has(Uri))
+                _access.Add((method, Encoding.UTF8.GetString(access.Read(Uri).Span)));
+        }
+    }
+
+    private IEnumerable<string> UrlsFor(string method) => _access.Where(one => one.Method == method).Select(static one => one.Url);
+
+    /// <summary>Nothing is fetched from them, but Go reads a certificate only if each point has a full name or none.</summary>
+    private static void CheckDistributionPoints(DerReader list)
+    {
+        while (list.HasData)
+        {
+            DerReader point = list.Open();
+            if (!point.Has(DerReader.ConstructedField))
+                continue;
+            DerReader names = point.Open(DerReader.ConstructedField).Open(DerReader.ConstructedField);
+            while (names.Has(Uri))
+                names.Read(Uri);
         }
     }
 
@@ -152,11 +190,11 @@ internal sealed class CertificateExtensions
             throw RefusedCertificateException.Malformed($"{what} incorrectly marked critical");
     }
 
-    private static List<string> ReadUsages(AsnReader list)
+    private static List<string> ReadUsages(DerReader list)
     {
         var usages = new List<string>();
         while (list.HasData)
-            usages.Add(CertificateFields.ReadType(list));
+            usages.Add(list.ReadOid());
         return usages;
     }
 }

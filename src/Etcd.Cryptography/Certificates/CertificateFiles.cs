@@ -26,15 +26,24 @@ public static class CertificateFiles
             NoPem, "does not contain a certificate: name the PEM file of the CA that issues the certificates of the other side");
     }
 
-    /// <summary>Loads one certificate, and looks at every part of it that we use: the framework would find damage only when asked.
+    /// <summary>Loads one certificate that Go reads. One that only the framework reads is also loaded, so that it can be described.
     /// </summary>
-    public static bool TryLoad(ReadOnlySpan<byte> der, [NotNullWhen(true)] out X509Certificate2? certificate)
+    public static bool TryLoad(ReadOnlySpan<byte> der, [NotNullWhen(true)] out X509Certificate2? certificate) =>
+        TryLoad(der, isForIssuing: false, out certificate);
+
+    /// <summary>The same for the tools that copy and show extensions through the framework, which must be able to read them.</summary>
+    public static bool TryLoadForIssuing(ReadOnlySpan<byte> der, [NotNullWhen(true)] out X509Certificate2? certificate) =>
+        TryLoad(der, isForIssuing: true, out certificate);
+
+    private static bool TryLoad(ReadOnlySpan<byte> der, bool isForIssuing, [NotNullWhen(true)] out X509Certificate2? certificate)
     {
         certificate = null;
         try
         {
             certificate = X509CertificateLoader.LoadCertificate(der);
-            TouchEverything(certificate);
+            bool isReadByGo = CertificateFields.Of(certificate) is not null;
+            if (isForIssuing || !isReadByGo)
+                TouchEverything(certificate, isReadByGo);
             return true;
         }
         catch (Exception error) when (error is CryptographicException or NotSupportedException or ArgumentException)
@@ -45,7 +54,8 @@ public static class CertificateFiles
         }
     }
 
-    private static void TouchEverything(X509Certificate2 certificate)
+    /// <summary>The framework finds damage only when a field is asked for.</summary>
+    private static void TouchEverything(X509Certificate2 certificate, bool isReadByGo)
     {
         _ = certificate.NotBefore;
         _ = certificate.NotAfter;
@@ -63,7 +73,7 @@ public static class CertificateFiles
                 X509EnhancedKeyUsageExtension usages => usages.EnhancedKeyUsages,
                 X509SubjectKeyIdentifierExtension identifier => identifier.SubjectKeyIdentifierBytes,
                 X509AuthorityKeyIdentifierExtension identifier => identifier.KeyIdentifier,
-                X509AuthorityInformationAccessExtension access =>
+                X509AuthorityInformationAccessExtension access when !isReadByGo =>
                     (access.EnumerateOcspUris().Count(), access.EnumerateCAIssuersUris().Count()),
                 _ => null,
             };

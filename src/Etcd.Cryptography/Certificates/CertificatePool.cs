@@ -16,7 +16,9 @@ public sealed class CertificatePool
         {
             try
             {
-                Add(CertificateFields.Read(der));
+                var certificate = CertificateFields.Read(der);
+                SizeProblem ??= certificate.Key.SizeProblem;
+                Add(certificate);
             }
             catch (RefusedCertificateException unreadable)
             {
@@ -33,6 +35,9 @@ public sealed class CertificatePool
     /// <summary>Why the first certificate that was left out cannot be read; null if none was.</summary>
     public string? Damage { get; }
 
+    /// <summary>Why Go's TLS would not take one of the certificates from the other side, although it can be read.</summary>
+    internal string? SizeProblem { get; }
+
     public IEnumerable<BigInteger> Serials => _bySubject.Values.SelectMany(static namesakes => namesakes).Select(static one => one.Serial);
 
     public bool IsEmpty => _bySubject.Count == 0;
@@ -45,7 +50,7 @@ public sealed class CertificatePool
     /// <summary>Reads the certificates of PEM texts. As in Go, other blocks and damaged ones are skipped.</summary>
     public static CertificatePool FromPem(IEnumerable<string> texts) => new(texts
         .SelectMany(static text => PemItem.ReadAll(PemItem.Tidy(text)))
-        .Where(static block => block.Label == "CERTIFICATE")
+        .Where(static block => block is { Label: "CERTIFICATE", Headers.Count: 0 })
         .Select(static block => new ReadOnlyMemory<byte>(block.Bytes)));
 
     internal bool Contains(CertificateFields certificate) =>

@@ -16,6 +16,9 @@ public enum CertificateRule
 
     /// <summary>The certificate's own key is of a kind or size that TLS may not use.</summary>
     Key,
+
+    /// <summary>A certificate that was sent along cannot be read, or its key is too large. It need not be part of the chain.</summary>
+    Sent,
 }
 
 /// <summary>Why a certificate is not accepted.</summary>

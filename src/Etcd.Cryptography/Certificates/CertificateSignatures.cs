@@ -1,4 +1,3 @@
-using System.Formats.Asn1;
 using System.Security.Cryptography;
 
 namespace Etcd.Cryptography.Certificates;
@@ -8,9 +7,6 @@ public static class CertificateSignatures
 {
     public const string RsaKey = "1.2.840.113549.1.1.1";
     internal const string EcKey = "1.2.840.10045.2.1", Pss = "1.2.840.113549.1.1.10";
-
-    /// <summary>Go refuses signatures made with shorter RSA keys.</summary>
-    internal const int FewestRsaBits = 1024;
 
     private const string Unsupported = "x509: cannot verify signature: algorithm unimplemented";
 
@@ -23,13 +19,26 @@ public static class CertificateSignatures
     {
         try
         {
-            AsnReader parts = new AsnReader(signed, AsnEncodingRules.BER).ReadSequence();
-            return Verify(parts.ReadEncodedValue().Span, parts.ReadEncodedValue(), parts.ReadBitString(out _), publicKey) is null;
+            DerReader parts = new DerReader(signed, "malformed certificate").Open();
+            ReadOnlyMemory<byte> data = parts.ReadWhole();
+            (string Oid, ReadOnlyMemory<byte> Parameters) algorithm = parts.ReadAlgorithm();
+            string keyKind = new DerReader(publicKey, "malformed spki").Open().ReadAlgorithm().Oid;
+            return (keyKind != RsaKey || new SubjectKey(publicKey).SigningProblem is null)
+                && Verify(data.Span, algorithm, ReadSignature(ref parts), keyKind, publicKey.Span) is null;
         }
-        catch (AsnContentException)
+        catch (RefusedCertificateException)
         {
             return false;
         }
+    }
+
+    /// <summary>Compat: Go shifts a signature that does not fill its last byte to the right.</summary>
+    internal static byte[] ReadSignature(ref DerReader parts)
+    {
+        byte[] signature = parts.ReadBits(out int unused).ToArray();
+        for (int at = signature.Length - 1; unused > 0 && at >= 0; at--)
+            signature[at] = (byte)((((at > 0 ? signature[at - 1] : 0) << 8) | signature[at]) >> unused);
+        return signature;
     }
 
     /// <returns>Null if the authority may sign, and has signed the certificate with a sound algorithm.</returns>
@@ -38,13 +47,13 @@ public static class CertificateSignatures
         bool maySign = authority.Extensions.IsAuthority ?? authority.Version < 3;
         if (!maySign || !authority.Extensions.AllowsSigning)
             return "x509: invalid signature: parent certificate cannot sign this kind of certificate";
-        if (authority.KeyProblem == CertificateFields.LargeExponent)
-            return authority.KeyProblem;
-        if (Insecure(Open(certificate.SignatureAlgorithm).ReadObjectIdentifier()) is { } insecure)
+        if (Insecure(certificate.SignatureAlgorithm.Oid) is { } insecure)
             return "x509: cannot verify signature: insecure algorithm " + insecure;
+        SubjectKey key = authority.Key;
         try
         {
-            return Verify(certificate.SignedPart.Span, certificate.SignatureAlgorithm, certificate.Signature, authority.PublicKey);
+            return key.SigningProblem
+                ?? Verify(certificate.SignedPart.Span, certificate.SignatureAlgorithm, certificate.Signature, key.Kind, key.Export());
         }
         catch (UnsupportedKeyException missing)
         {
@@ -53,14 +62,14 @@ public static class CertificateSignatures
     }
 
     private static string? Verify(
-        ReadOnlySpan<byte> data, ReadOnlyMemory<byte> identifier, byte[] signature, ReadOnlyMemory<byte> publicKey)
+        ReadOnlySpan<byte> data, (string Oid, ReadOnlyMemory<byte> Parameters) identifier, byte[] signature, string keyKind,
+        ReadOnlySpan<byte> publicKey)
     {
-        AsnReader fields = Open(identifier);
-        string algorithm = fields.ReadObjectIdentifier(), keyKind = Open(publicKey).ReadSequence().ReadObjectIdentifier();
-        HashAlgorithmName? hash = algorithm == Pss ? PssHash(fields) : HashOf(algorithm);
+        string algorithm = identifier.Oid;
+        HashAlgorithmName? hash = algorithm == Pss ? PssHash(identifier.Parameters) : HashOf(algorithm);
         string? wanted = OpenSslAlgorithm.Find(algorithm)?.Oid
             ?? (hash is null ? null : algorithm.StartsWith("1.2.840.10045.", StringComparison.Ordinal) ? EcKey : RsaKey);
-        if (wanted is null || (hash is null && fields.HasData) || GoNames(keyKind) is not { } given)
+        if (wanted is null || (hash is null && !identifier.Parameters.IsEmpty) || GoNames(keyKind) is not { } given)
             return Unsupported;
         if (wanted != keyKind)
             return $"x509: signature algorithm specifies an {GoNames(wanted)!.Value.Word} public key, but have public key of type {given.Type}";
@@ -68,9 +77,9 @@ public static class CertificateSignatures
         {
             return keyKind switch
             {
-                RsaKey => CheckRsa(data, signature, publicKey.Span, hash!.Value, algorithm == Pss),
-                EcKey => CheckEc(data, signature, publicKey.Span, hash!.Value),
-                _ => CheckWithOpenSsl(data, signature, publicKey.Span, OpenSslAlgorithm.Find(keyKind)!),
+                RsaKey => CheckRsa(data, signature, publicKey, hash!.Value, algorithm == Pss),
+                EcKey => CheckEc(data, signature, publicKey, hash!.Value),
+                _ => CheckWithOpenSsl(data, signature, publicKey, OpenSslAlgorithm.Find(keyKind)!),
             };
         }
         catch (Exception unknown) when (unknown is PlatformNotSupportedException or (CryptographicException and not UnsupportedKeyException))
@@ -78,8 +87,6 @@ public static class CertificateSignatures
             return Unsupported;
         }
     }
-
-    private static AsnReader Open(ReadOnlyMemory<byte> sequence) => new AsnReader(sequence, AsnEncodingRules.BER).ReadSequence();
 
     private static (string Word, string Type)? GoNames(string keyKind) => keyKind switch
     {
@@ -100,31 +107,49 @@ public static class CertificateSignatures
     private static HashAlgorithmName? HashOf(string algorithm) => algorithm switch
     {
         "1.2.840.113549.1.1.5" or "1.2.840.10045.4.1" => HashAlgorithmName.SHA1,
-        "1.2.840.113549.1.1.11" or "1.2.840.10045.4.3.2" or "2.16.840.1.101.3.4.2.1" => HashAlgorithmName.SHA256,
-        "1.2.840.113549.1.1.12" or "1.2.840.10045.4.3.3" or "2.16.840.1.101.3.4.2.2" => HashAlgorithmName.SHA384,
-        "1.2.840.113549.1.1.13" or "1.2.840.10045.4.3.4" or "2.16.840.1.101.3.4.2.3" => HashAlgorithmName.SHA512,
+        "1.2.840.113549.1.1.11" or "1.2.840.10045.4.3.2" => HashAlgorithmName.SHA256,
+        "1.2.840.113549.1.1.12" or "1.2.840.10045.4.3.3" => HashAlgorithmName.SHA384,
+        "1.2.840.113549.1.1.13" or "1.2.840.10045.4.3.4" => HashAlgorithmName.SHA512,
         _ => null,
     };
 
     /// <summary>Reads the parameters of PSS (RFC 4055 §3.1). Go takes only a mask of the same hash, and a salt of its length.</summary>
-    private static HashAlgorithmName? PssHash(AsnReader identifier)
+    private static HashAlgorithmName? PssHash(ReadOnlyMemory<byte> parameters)
     {
-        const string Mgf1 = "1.2.840.113549.1.1.8";
+        const string Mgf1 = "1.2.840.113549.1.1.8", Problem = "malformed parameters";
         try
         {
-            AsnReader parameters = identifier.ReadSequence();
-            string hash = Field(0).ReadSequence().ReadObjectIdentifier();
-            AsnReader mask = Field(1).ReadSequence();
-            bool isUsual = mask.ReadObjectIdentifier() == Mgf1 && mask.ReadSequence().ReadObjectIdentifier() == hash
-                && Field(2).TryReadInt32(out int salt) && HashOf(hash)?.Name == $"SHA{8L * salt}"
-                && (!parameters.HasData || Field(3).ReadInteger().IsOne);
-            return isUsual ? HashOf(hash) : null;
+            DerReader fields = new DerReader(parameters, Problem).Open();
+            string hash = ReadHash(Field(0));
+            DerReader mask = Field(1).Open();
+            bool isUsual = mask.ReadOid() == Mgf1 && ReadHash(mask) == hash;
+            long salt = Field(2).ReadInt64();
+            return !isUsual || (fields.HasData && Field(3).ReadInt64() != 1) || fields.HasData ? null : (hash, salt) switch
+            {
+                ("2.16.840.1.101.3.4.2.1", 32) => HashAlgorithmName.SHA256,
+                ("2.16.840.1.101.3.4.2.2", 48) => HashAlgorithmName.SHA384,
+                ("2.16.840.1.101.3.4.2.3", 64) => HashAlgorithmName.SHA512,
+                _ => null,
+            };
 
-            AsnReader Field(int number) => parameters.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, number));
+            DerReader Field(int number)
+            {
+                DerReader field = fields.Open(DerReader.ConstructedField + number);
+                var only = new DerReader(field.ReadWhole(), Problem);
+                field.RequireEnd();
+                return only;
+            }
         }
-        catch (AsnContentException)
+        catch (RefusedCertificateException)
         {
             return null; // A field that is left out stands for SHA-1.
+        }
+
+        static string ReadHash(DerReader reader)
+        {
+            (string oid, ReadOnlyMemory<byte> more) = reader.ReadAlgorithm();
+            reader.Require(more.IsEmpty || more.Span.SequenceEqual(DerReader.Null));
+            return oid;
         }
     }
 
@@ -133,9 +158,8 @@ public static class CertificateSignatures
     {
         using RSA key = RSA.Create();
         key.ImportSubjectPublicKeyInfo(publicKey, out _);
-        if (key.KeySize < FewestRsaBits)
-            return $"crypto/rsa: {key.KeySize}-bit keys are insecure (see https://go.dev/pkg/crypto/rsa#hdr-Minimum_key_size)";
-        return key.VerifyData(data, signature, hash, isPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1)
+        RSASignaturePadding padding = isPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1;
+        return signature.Length == (key.KeySize + 7) / 8 && key.VerifyData(data, signature, hash, padding)
             ? null
             : "crypto/rsa: verification error";
     }

@@ -4,8 +4,12 @@ using Etcd.GoText;
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>The outcome: one of the two is null.</summary>
-/// <param name="Chain">DER, from the certificate under test to the trusted one.</param>
-public readonly record struct ChainVerdict(IReadOnlyList<ReadOnlyMemory<byte>>? Chain, CertificateRefusal? Refusal);
+/// <param name="Links">From the certificate under test to the trusted one.</param>
+public readonly record struct ChainVerdict(IReadOnlyList<CertificateFields>? Links, CertificateRefusal? Refusal)
+{
+    /// <summary>The DER of the <see cref="Links"/>.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>>? Chain => Links?.Select(static link => link.Der).ToArray();
+}
 
 /// <summary>Decides whether a certificate is accepted, by the rules of Go's <c>crypto/x509</c> and in its words; the one place in the house
 /// that does. Needs no home directory, no network and no settings of the machine.</summary>
@@ -16,8 +20,6 @@ public sealed class ChainVerifier
 {
     public const string ServerUsage = "1.3.6.1.5.5.7.3.1";
     public const string ClientUsage = "1.3.6.1.5.5.7.3.2";
-
-    private const string AnyUsage = "2.5.29.37.0";
 
     /// <summary>Go's limit, so that many certificates of one name cannot keep the verifier busy.</summary>
     private const int MostSignatureChecks = 100;
@@ -31,18 +33,21 @@ public sealed class ChainVerifier
     private ChainVerifier(CertificatePool trusted, CertificatePool sent, DateTime now) => (_trusted, _sent, _now) = (trusted, sent, now);
 
     /// <param name="certificate">DER.</param>
-    /// <param name="sent">What the other side sent along.</param>
+    /// <param name="sent">What the other side sent along. As in Go's TLS, all of it must be readable.</param>
     /// <param name="trusted">Where a chain may end.</param>
     /// <param name="usage"><see cref="ServerUsage"/> or <see cref="ClientUsage"/>.</param>
     /// <param name="host">The host that the certificate must be good for; null or empty for any.</param>
     /// <param name="now">UTC.</param>
-    public static ChainVerdict Verify(ReadOnlyMemory<byte> certificate, CertificatePool sent, CertificatePool trusted, string usage, string? host, DateTime now)
+    /// <param name="acceptsCommonName">A certificate without DNS names and addresses counts for its common name, as in curl. The name
+    /// constraints of the chain then apply to that name.</param>
+    public static ChainVerdict Verify(
+        ReadOnlyMemory<byte> certificate, CertificatePool sent, CertificatePool trusted, string usage, string? host, DateTime now,
+        bool acceptsCommonName = false)
     {
         try
         {
             CertificateFields leaf = CertificateFields.Read(certificate);
-            CertificateFields[] chain = new ChainVerifier(trusted, sent, now).Find(leaf, usage, host);
-            return new ChainVerdict([.. chain.Select(static link => link.Der)], null);
+            return new ChainVerdict(new ChainVerifier(trusted, sent, now).Find(leaf, usage, host, acceptsCommonName), null);
         }
         catch (RefusedCertificateException refused)
         {
@@ -63,25 +68,66 @@ public sealed class ChainVerifier
         }
     }
 
-    /// <summary>Go's order: the certificate itself, host, chain, usage, policies.</summary>
-    private CertificateFields[] Find(CertificateFields leaf, string usage, string? host)
+    /// <summary>Go's order: the certificates themselves, host, chain, and then the rules for whole chains.</summary>
+    private CertificateFields[] Find(CertificateFields leaf, string usage, string? host, bool acceptsCommonName)
     {
-        if (leaf.KeyProblem is { } unusable)
+        if (_sent.Damage is { } damage)
+            throw new RefusedCertificateException(CertificateRule.Sent, damage);
+        if (_sent.SizeProblem is { } large)
+            throw new RefusedCertificateException(CertificateRule.Sent, large);
+        if (leaf.Key.HandshakeProblem is { } unusable)
             throw new RefusedCertificateException(CertificateRule.Key, unusable, leaf);
-        CheckItself(leaf);
-        if (!string.IsNullOrEmpty(host) && HostNames.Problem(leaf, host) is { } wrongHost)
-            throw new RefusedCertificateException(CertificateRule.HostName, wrongHost, leaf);
+        if (OwnProblem(leaf) is { } unfit)
+            throw unfit;
+        IReadOnlyList<AlternativeName> names = leaf.Names.Alternative;
+        if (!string.IsNullOrEmpty(host) && leaf.HostProblem(host) is { } wrongHost)
+        {
+            names = acceptsCommonName && HostNames.CommonNameFor(leaf, host) is { } commonName
+                ? [.. names, commonName]
+                : throw new RefusedCertificateException(CertificateRule.HostName, wrongHost, leaf);
+        }
         if (_trusted.Contains(leaf))
             _chains.Add([leaf]);
         else if (Extend([leaf]) is { } problem)
             throw problem;
-        List<CertificateFields[]> usable = _chains.FindAll(chain => Array.TrueForAll(chain, link => Allows(link, usage)));
+        return Choose(usage, names);
+    }
+
+    /// <summary>Finds the first chain whose usages, policies and name constraints all hold.</summary>
+    /// <param name="names">All names for which the certificate under test counts.</param>
+    private CertificateFields[] Choose(string usage, IReadOnlyList<AlternativeName> names)
+    {
+        List<CertificateFields[]> usable = _chains.FindAll(chain => Array.TrueForAll(chain, link => link.Extensions.Allows(usage)));
         if (usable.Count == 0)
-            throw new RefusedCertificateException(CertificateRule.Usage, "x509: certificate specifies an incompatible key usage", _chains[0].First(link => !Allows(link, usage)));
-        return usable.Find(static chain => PolicyRules.Hold(chain)) ?? throw new RefusedCertificateException(
+        {
+            throw new RefusedCertificateException(
+                CertificateRule.Usage, "x509: certificate specifies an incompatible key usage",
+                _chains[0].First(link => !link.Extensions.Allows(usage)));
+        }
+        RefusedCertificateException? first = null;
+        foreach (CertificateFields[] chain in usable.Where(static chain => PolicyRules.Hold(chain)))
+        {
+            if (NameProblem(chain, names) is not { } problem)
+                return chain;
+            first ??= problem;
+        }
+        throw first ?? new RefusedCertificateException(
             CertificateRule.Constraint,
             string.Create(CultureInfo.InvariantCulture, $"x509: no valid chains built: {usable.Count} chains with invalid policies"),
-            leaf);
+            usable[0][0]);
+    }
+
+    private static RefusedCertificateException? NameProblem(CertificateFields[] chain, IReadOnlyList<AlternativeName> names)
+    {
+        for (int above = 1; above < chain.Length; above++)
+        {
+            for (int below = 0; below < above; below++)
+            {
+                if (chain[above].Extensions.NameConstraints?.Problem(below == 0 ? names : chain[below].Names.Alternative) is { } problem)
+                    return new RefusedCertificateException(CertificateRule.Constraint, problem, chain[above]);
+            }
+        }
+        return null;
     }
 
     /// <summary>Adds every chain that goes on from the path.</summary>
@@ -94,10 +140,16 @@ public sealed class ChainVerifier
         string hint = "";
         IEnumerable<(CertificateFields Issuer, bool IsAnchor)> candidates =
             [.. _trusted.FindIssuers(last).Select(static issuer => (issuer, true)), .. _sent.FindIssuers(last).Select(static issuer => (issuer, false))];
-        foreach ((CertificateFields issuer, bool isAnchor) in candidates.Where(candidate => !path.Any(link => IsSameAuthority(link, candidate.Issuer))))
+        foreach ((CertificateFields issuer, bool isAnchor) in candidates)
         {
             if (++_signatureChecks > MostSignatureChecks)
-                return new RefusedCertificateException(CertificateRule.UnknownAuthority, "x509: signature check attempts limit reached while verifying certificate chain", last);
+            {
+                problem = new RefusedCertificateException(
+                    CertificateRule.UnknownAuthority, "x509: signature check attempts limit reached while verifying certificate chain", last);
+                break;
+            }
+            if (IsInPath(issuer, path))
+                continue;
             string? wrong = CertificateSignatures.Problem(last, issuer);
             if (wrong is null)
             {
@@ -118,16 +170,8 @@ public sealed class ChainVerifier
 
     private RefusedCertificateException? ProblemOf(CertificateFields issuer, CertificateFields[] path, bool isAnchor)
     {
-        try
-        {
-            CheckItself(issuer);
-            foreach (CertificateFields below in path)
-                issuer.Extensions.NameConstraints?.Check(below.Extensions.AlternativeNames ?? []);
-        }
-        catch (RefusedCertificateException refused)
-        {
-            return new RefusedCertificateException(refused.Rule, refused.Message, issuer);
-        }
+        if (OwnProblem(issuer) is { } unfit)
+            return unfit;
         if (!isAnchor && issuer.Extensions.IsAuthority != true)
             return new RefusedCertificateException(CertificateRule.Constraint, "x509: certificate is not authorized to sign other certificates", issuer);
         return issuer.Extensions.PathLength is >= 0 and var most && path.Length - 1 > most
@@ -135,25 +179,35 @@ public sealed class ChainVerifier
             : null;
     }
 
-    private void CheckItself(CertificateFields certificate)
+    private RefusedCertificateException? OwnProblem(CertificateFields certificate)
     {
-        if (certificate.Extensions.HasUnknownCritical)
-            throw new RefusedCertificateException(CertificateRule.Constraint, "x509: unhandled critical extension", certificate);
         const string Text = "x509: certificate has expired or is not yet valid: current time";
+        if (certificate.Extensions.HasUnknownCritical)
+            return new(CertificateRule.Constraint, "x509: unhandled critical extension", certificate);
         if (_now < certificate.NotBefore)
-            throw new RefusedCertificateException(CertificateRule.NotYetValid, $"{Text} {Format(_now)} is before {Format(certificate.NotBefore)}", certificate);
-        if (_now > certificate.NotAfter)
-            throw new RefusedCertificateException(CertificateRule.Expired, $"{Text} {Format(_now)} is after {Format(certificate.NotAfter)}", certificate);
+            return new(CertificateRule.NotYetValid, $"{Text} {Format(_now)} is before {Format(certificate.NotBefore)}", certificate);
+        return _now > certificate.NotAfter
+            ? new(CertificateRule.Expired, $"{Text} {Format(_now)} is after {Format(certificate.NotAfter)}", certificate)
+            : null;
     }
 
-    private static bool Allows(CertificateFields certificate, string usage) =>
-        certificate.Extensions.Usages is not { Count: > 0 } usages || usages.Contains(usage) || usages.Contains(AnyUsage);
-
-    /// <summary>Authorities that sign each other would make a ring: the same name, key and alternative names count as the same authority.</summary>
-    private static bool IsSameAuthority(CertificateFields one, CertificateFields other) =>
-        one.Subject.Span.SequenceEqual(other.Subject.Span)
-        && one.PublicKey.Span.SequenceEqual(other.PublicKey.Span)
-        && one.Extensions.AlternativeNamesDer.Span.SequenceEqual(other.Extensions.AlternativeNamesDer.Span);
+    /// <summary>Authorities that sign each other would make a ring: the same name, key and alternative names count as the same authority.
+    /// </summary>
+    private static bool IsInPath(CertificateFields issuer, CertificateFields[] path)
+    {
+        ReadOnlySpan<byte> names = issuer.Extensions.AlternativeNamesDer.Span;
+        foreach (CertificateFields link in path)
+        {
+            if (!link.Subject.Span.SequenceEqual(issuer.Subject.Span) || !link.Key.Der.Span.SequenceEqual(issuer.Key.Der.Span))
+                continue;
+            // Compat: Go looks no further if only one of the two has alternative names.
+            if (link.Extensions.AlternativeNamesDer.IsEmpty != names.IsEmpty)
+                return false;
+            if (link.Extensions.AlternativeNamesDer.Span.SequenceEqual(names))
+                return true;
+        }
+        return false;
+    }
 
     private static string Format(DateTime time) => time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }

@@ -22,23 +22,25 @@ public static class DistinguishedNames
     /// <param name="name">DER.</param>
     /// <returns>The parts in their order.</returns>
     /// <exception cref="CryptographicException">The bytes are not a name.</exception>
-    public static IReadOnlyList<NamePart> Read(ReadOnlyMemory<byte> name)
+    public static IReadOnlyList<NamePart> Read(ReadOnlyMemory<byte> name) => ReadParts(name, out _);
+
+    /// <param name="hasShortTypes">Whether Go reads all object identifiers.</param>
+    private static List<NamePart> ReadParts(ReadOnlyMemory<byte> name, out bool hasShortTypes)
     {
+        hasShortTypes = true;
         var parts = new List<NamePart>();
-        try
+        DerReader sets = new DerReader(name, "invalid RDNSequence").Open();
+        while (sets.HasData)
         {
-            for (AsnReader sets = new AsnReader(name, AsnEncodingRules.BER).ReadSequence(); sets.HasData;)
+            DerReader set = sets.Open(DerReader.Set);
+            while (set.HasData)
             {
-                for (AsnReader set = sets.ReadSetOf(skipSortOrderValidation: true); set.HasData;)
-                {
-                    AsnReader part = set.ReadSequence();
-                    parts.Add(Decode(part.ReadObjectIdentifier(), part.PeekTag(), part.PeekContentBytes().Span));
-                }
+                DerReader fields = set.Open();
+                string type = fields.ReadLongOid(out bool isShort);
+                ReadOnlySpan<byte> value = fields.ReadAny(out byte tag).Span;
+                parts.Add(Decode(type, (UniversalTagNumber)tag, value));
+                hasShortTypes &= isShort;
             }
-        }
-        catch (AsnContentException)
-        {
-            throw RefusedCertificateException.Malformed("invalid RDNSequence");
         }
         return parts;
     }
@@ -51,7 +53,7 @@ public static class DistinguishedNames
     {
         try
         {
-            return Read(subject).LastOrDefault(static part => part.Type == CommonName).Text ?? "";
+            return CommonNameIn(Read(subject));
         }
         catch (CryptographicException)
         {
@@ -68,24 +70,26 @@ public static class DistinguishedNames
         string.Join(
             ',', parts.Where(static part => part.Text is not null).Reverse().Select(static part => $"{WordFor(part.Type)}={part.Text}"));
 
+    /// <returns>The common name; empty if there is none.</returns>
     /// <exception cref="RefusedCertificateException">A part is not text of the kind that it claims to be.</exception>
-    internal static void Check(ReadOnlyMemory<byte> name)
+    internal static string Check(ReadOnlyMemory<byte> name)
     {
-        IReadOnlyList<NamePart> parts = Read(name);
-        if (!parts.All(static part => CertificateFields.IsReadableType(part.Type)))
-            throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute type");
-        if (!parts.All(static part => part.IsValid))
-            throw RefusedCertificateException.Malformed("invalid RDNSequence: invalid attribute value");
+        List<NamePart> parts = ReadParts(name, out bool hasShortTypes);
+        return hasShortTypes && parts.TrueForAll(static part => part.IsValid)
+            ? CommonNameIn(parts)
+            : throw RefusedCertificateException.Malformed($"invalid RDNSequence: invalid attribute {(hasShortTypes ? "value" : "type")}");
     }
 
     /// <summary>What Go calls an authority in its hints: common name, else organization, else serial number.</summary>
     internal static string Describe(CertificateFields certificate) =>
-        CommonNameOf(certificate.Subject) is [_, ..] common ? common
+        certificate.Names.CommonName is [_, ..] common ? common
         : Read(certificate.Subject).FirstOrDefault(static part => part.Type == Organization).Text is [_, ..] organization ? organization
         : string.Create(null, $"serial:{certificate.Serial}");
 
-    private static NamePart Decode(string type, Asn1Tag tag, ReadOnlySpan<byte> value) =>
-        (tag is { TagClass: TagClass.Universal, IsConstructed: false } ? (UniversalTagNumber)tag.TagValue : default) switch
+    private static string CommonNameIn(IReadOnlyList<NamePart> parts) => parts.LastOrDefault(static part => part.Type == CommonName).Text ?? "";
+
+    private static NamePart Decode(string type, UniversalTagNumber tag, ReadOnlySpan<byte> value) =>
+        tag switch
         {
             UniversalTagNumber.UTF8String => new(type, Encoding.UTF8.GetString(value), Utf8.IsValid(value)),
             UniversalTagNumber.PrintableString => new(type, Encoding.Latin1.GetString(value), !value.ContainsAnyExcept(Printable)),

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
+using System.Text;
 
 namespace Etcd.Cryptography.Certificates;
 
@@ -18,9 +18,8 @@ public static class HostNames
     {
         address = null;
         if (text.Contains(':', StringComparison.Ordinal))
-            return !text.AsSpan().ContainsAny("[]%/") && IPAddress.TryParse(text, out address) && address.AddressFamily == AddressFamily.InterNetworkV6;
-        string[] parts = text.Split('.');
-        return parts.Length == 4 && Array.TrueForAll(parts, IsOctet) && IPAddress.TryParse(text, out address);
+            return IsIPv6(text) && IPAddress.TryParse(text, out address);
+        return IsIPv4(text) && IPAddress.TryParse(text, out address);
     }
 
     /// <summary>Whether Go asks a resolver for it. The C library would also take an empty name, <c>127.1</c>, and one with a zero byte.
@@ -32,8 +31,7 @@ public static class HostNames
     /// <returns>Go's text, or null if the certificate is good for the host.</returns>
     internal static string? Problem(CertificateFields certificate, string host)
     {
-        if (host is ['[', _, .., ']'])
-            host = host[1..^1];
+        host = WithoutBrackets(host);
         AlternativeName[] all = [.. certificate.Extensions.AlternativeNames ?? []];
         string[] names = [.. all.Where(static name => name.Kind == AlternativeName.Dns).Select(static name => name.Text)];
         IPAddress[] addresses = [.. all.Where(static name => name.Kind == AlternativeName.Address).Select(static name => name.ToAddress())];
@@ -42,7 +40,7 @@ public static class HostNames
             address = address.MapToIPv4();
         if (isAddress ? addresses.Contains(address) : Covers(names, host))
             return null;
-        if (certificate.Extensions.AlternativeNames is null && Matches(DistinguishedNames.CommonNameOf(certificate.Subject), host))
+        if (certificate.Extensions.AlternativeNames is null && Matches(certificate.Names.CommonName, host))
             return "x509: certificate relies on legacy Common Name field, use SANs instead";
         if (isAddress && addresses.Length == 0)
             return $"x509: cannot validate certificate for {host} because it doesn't contain any IP SANs";
@@ -50,6 +48,34 @@ public static class HostNames
         return valid.Length == 0
             ? $"x509: certificate is not valid for any names, but wanted to match {host}"
             : $"x509: certificate is valid for {valid}, not {host}";
+    }
+
+    /// <summary>As in curl, the common name stands in for a certificate that has no DNS name and no address.</summary>
+    /// <returns>The name that it stands for, to which constraints apply; null if it does not count for the host.</returns>
+    internal static AlternativeName? CommonNameFor(CertificateFields certificate, string host)
+    {
+        string name = certificate.Names.CommonName;
+        if (certificate.Names.Alternative.Any(static one => one.Kind is AlternativeName.Dns or AlternativeName.Address))
+            return null;
+        if (!TryParseAddress(WithoutBrackets(host), out IPAddress? wanted))
+            return Matches(name, host) ? new AlternativeName(AlternativeName.Dns, Encoding.ASCII.GetBytes(name)) : null;
+        return TryParseAddress(name, out IPAddress? address) && address.Equals(wanted)
+            ? new AlternativeName(AlternativeName.Address, address.GetAddressBytes())
+            : null;
+    }
+
+    private static string WithoutBrackets(string host) => host is ['[', .. var inner, ']'] && TryParseAddress(inner, out _) ? inner : host;
+
+    private static bool IsIPv4(string text) => text.Split('.') is { Length: 4 } parts && Array.TrueForAll(parts, IsOctet);
+
+    /// <summary>Eight groups, of which <c>::</c> may stand for one or more, and an IPv4 address for the last two.</summary>
+    private static bool IsIPv6(string text)
+    {
+        int last = text.LastIndexOf(':') + 1;
+        string[] halves = (IsIPv4(text[last..]) ? text[..last] + "0:0" : text).Split("::");
+        string[] groups = [.. halves.Where(static half => half.Length > 0).SelectMany(static half => half.Split(':'))];
+        return (halves.Length, groups.Length) is (1, 8) or (2, < 8)
+            && Array.TrueForAll(groups, static group => group.Length is > 0 and <= 4 && group.All(char.IsAsciiHexDigit));
     }
 
     private static bool IsOctet(string part) =>
@@ -60,7 +86,7 @@ public static class HostNames
     {
         string trimmed = host.EndsWith('.') ? host[..^1] : host;
         if (!IsHostName(pattern, isPattern: true) || !IsHostName(trimmed, isPattern: false))
-            return host is not ("" or ".") && string.Equals(pattern, host, StringComparison.OrdinalIgnoreCase);
+            return host is not ("" or ".") && Ascii.EqualsIgnoreCase(pattern, host);
         if (!pattern.StartsWith("*.", StringComparison.Ordinal))
             return string.Equals(pattern, trimmed, StringComparison.OrdinalIgnoreCase);
         int dot = trimmed.IndexOf('.', StringComparison.Ordinal);

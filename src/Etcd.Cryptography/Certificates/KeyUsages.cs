@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
@@ -8,25 +7,21 @@ public static class KeyUsages
 {
     public const string ServerAuth = ChainVerifier.ServerUsage;
     public const string ClientAuth = ChainVerifier.ClientUsage;
-    private const string Any = "2.5.29.37.0";
+    internal const string Any = "2.5.29.37.0";
 
-    public static bool Allow(X509Certificate2 certificate, string usage)
-    {
-        X509EnhancedKeyUsageExtension? extension = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault();
-        return extension is not { EnhancedKeyUsages.Count: > 0 }
-            || extension.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == usage || oid.Value == Any);
-    }
+    /// <summary>For advice on a certificate of our own. One that the verifier cannot read has a worse fault, which is reported.</summary>
+    public static bool Allow(X509Certificate2 certificate, string usage) => CertificateFields.Of(certificate)?.Extensions.Allows(usage) ?? true;
+
+    /// <inheritdoc cref="Describe(CertificateFields)"/>
+    public static string Describe(X509Certificate2 certificate) => CertificateFields.Of(certificate) is { } fields ? Describe(fields) : "unknown";
 
     /// <summary>In the words of an openssl configuration.</summary>
-    public static string Describe(X509Certificate2 certificate)
-    {
-        X509EnhancedKeyUsageExtension? extension = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault();
-        return extension is null ? "any" : string.Join(", ", extension.EnhancedKeyUsages.Cast<Oid>().Select(static oid => oid.Value switch
+    public static string Describe(CertificateFields certificate) =>
+        string.Join(", ", certificate.Extensions.Usages.DefaultIfEmpty(Any).Select(static usage => usage switch
         {
             ServerAuth => "serverAuth",
             ClientAuth => "clientAuth",
             Any => "any",
-            var other => other ?? "",
+            _ => usage,
         }));
-    }
 }

@@ -1,5 +1,3 @@
-using System.Formats.Asn1;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.GoText;
@@ -11,20 +9,15 @@ public sealed class NameConstraints
 {
     public const string Oid = "2.5.29.30";
 
-    /// <summary>Go's limit, so that no certificate can keep the verifier busy.</summary>
+    /// <summary>The limit of Go before 1.26, so that no certificate can keep the verifier busy.</summary>
     private const int MostComparisons = 250_000;
 
-    private static readonly Asn1Tag s_permitted = new(TagClass.ContextSpecific, 0, isConstructed: true);
-    private static readonly Asn1Tag s_excluded = new(TagClass.ContextSpecific, 1, isConstructed: true);
-
-    private readonly List<AlternativeName> _permitted = [], _excluded = [];
+    private readonly List<TextConstraint> _permitted = [], _excluded = [];
+    private readonly List<NetworkConstraint> _permittedNetworks = [], _excludedNetworks = [];
 
     private NameConstraints()
     {
     }
-
-    /// <summary>It also constrains names of a kind that Go does not look at.</summary>
-    internal bool HasUnknownKind { get; private set; }
 
     /// <summary>It permits only certain subjects. Go's clients cannot check that, and others do.</summary>
     public bool LimitsSubjects { get; private set; }
@@ -33,182 +26,135 @@ public sealed class NameConstraints
     public bool HasDistance { get; private set; }
 
     /// <summary>A network is all of IPv6, or has bits outside its mask. Java fails on both.</summary>
-    public bool HasIrregularNetwork => _permitted.Concat(_excluded).Any(static constraint =>
-        constraint is { Kind: AlternativeName.Address, Value: var network } && network.ToArray() is var bytes
-        && ((bytes.Length == 32 && !bytes.AsSpan(16).ContainsAnyExcept((byte)0))
-            || bytes[..(bytes.Length / 2)].Where((part, at) => (part & ~bytes[(bytes.Length / 2) + at]) != 0).Any()));
+    public bool HasIrregularNetwork => _permittedNetworks.Concat(_excludedNetworks).Any(static network => network.IsIrregular);
 
-    /// <returns>Null if a CA has none, or ones that the verifier rejects.</returns>
-    public static NameConstraints? Of(X509Certificate2 ca)
-    {
-        try
-        {
-            return ca.Extensions[Oid] is { } own ? Read(new AsnReader(own.RawData, AsnEncodingRules.DER).ReadSequence()) : null;
-        }
-        catch (Exception malformed) when (malformed is AsnContentException or RefusedCertificateException)
-        {
-            return null;
-        }
-    }
+    /// <summary>It also constrains names of a kind that Go does not look at.</summary>
+    internal bool HasUnknownKind { get; private set; }
+
+    private int Count => _permitted.Count + _excluded.Count + _permittedNetworks.Count + _excludedNetworks.Count;
+
+    /// <returns>Null if a CA has none, or the verifier cannot read its certificate.</returns>
+    public static NameConstraints? Of(X509Certificate2 ca) => CertificateFields.Of(ca)?.Extensions.NameConstraints;
 
     /// <exception cref="RefusedCertificateException">Go refuses it.</exception>
-    internal static NameConstraints Read(AsnReader contents)
+    internal static NameConstraints Read(ReadOnlyMemory<byte> value)
     {
+        const int Permitted = DerReader.ConstructedField, Excluded = DerReader.ConstructedField + 1;
         var constraints = new NameConstraints();
-        foreach ((Asn1Tag tag, List<AlternativeName> list) in (ReadOnlySpan<(Asn1Tag, List<AlternativeName>)>)[(s_permitted, constraints._permitted), (s_excluded, constraints._excluded)])
-        {
-            if (contents.HasData && contents.PeekTag().HasSameClassAndValue(tag))
-                constraints.ReadTrees(contents.ReadSequence(tag), list);
-        }
-        return constraints._permitted.Count + constraints._excluded.Count > 0 || constraints.HasUnknownKind
+        var all = new DerReader(value, "invalid NameConstraints extension");
+        DerReader fields = all.Open();
+        if (fields.Has(Permitted))
+            constraints.ReadTrees(fields.Open(Permitted), isPermitted: true);
+        if (fields.Has(Excluded))
+            constraints.ReadTrees(fields.Open(Excluded), isPermitted: false);
+        // Whatever is left would be a constraint that nobody applies.
+        fields.RequireEnd();
+        all.RequireEnd();
+        constraints._permittedNetworks.Sort(NetworkConstraint.Compare);
+        return constraints.Count > 0 || constraints.HasUnknownKind
             ? constraints
             : throw RefusedCertificateException.Malformed("empty name constraints extension");
     }
 
     /// <summary>Looks at every name of a certificate below the authority.</summary>
-    /// <exception cref="RefusedCertificateException">A name is excluded or not permitted.</exception>
-    internal void Check(IReadOnlyList<AlternativeName> names)
+    /// <returns>Go's text if a name is excluded, not permitted, or cannot be compared; else null.</returns>
+    internal string? Problem(IReadOnlyList<AlternativeName> names)
     {
-        if ((long)names.Count * (_permitted.Count + _excluded.Count) > MostComparisons)
-            throw new RefusedCertificateException(CertificateRule.Constraint, "x509: too many constraints");
-        foreach (AlternativeName name in names)
-        {
-            if (Word(name.Kind) is not { } word)
-                continue;
-            string text = name.Kind == AlternativeName.Address ? name.ToAddress().ToString() : name.Text;
-            string[] labels = name.Kind == AlternativeName.Address ? [] : LabelsOf(name);
-            foreach (AlternativeName excluded in _excluded.Where(constraint => constraint.Kind == name.Kind))
-            {
-                if (Covers(excluded, name, labels, isExcluded: true))
-                    throw NotAuthorized($"{word} {GoQuote.Of(text)} is excluded by constraint {GoQuote.Of(Describe(excluded))}");
-            }
-            AlternativeName[] permitted = [.. _permitted.Where(constraint => constraint.Kind == name.Kind)];
-            if (permitted.Length > 0 && !permitted.Any(constraint => Covers(constraint, name, labels, isExcluded: false)))
-                throw NotAuthorized($"{word} {GoQuote.Of(text)} is not permitted by any constraint");
-        }
+        if ((long)names.Count * Count > MostComparisons)
+            return "x509: too many constraints";
+        return names.Select(Problem).FirstOrDefault(static problem => problem is not null) is { } detail
+            ? "x509: a root or intermediate certificate is not authorized to sign for this name: " + detail
+            : null;
     }
 
-    private void ReadTrees(AsnReader trees, List<AlternativeName> list)
+    private void ReadTrees(DerReader trees, bool isPermitted)
     {
         while (trees.HasData)
         {
-            AsnReader tree = trees.ReadSequence();
-            int kind = tree.PeekTag().TagValue;
-            ReadOnlyMemory<byte> encoded = tree.ReadEncodedValue();
-            AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
-            var constraint = new AlternativeName(kind, encoded.Slice(offset, length));
+            DerReader tree = trees.Open();
+            ReadOnlySpan<byte> value = tree.ReadAny(out byte tag).Span;
             // An empty subject permits all.
-            LimitsSubjects |= kind == AlternativeName.Subject && list == _permitted && constraint.Value.Span is not [_, 0];
+            LimitsSubjects |= tag == DerReader.ConstructedField + AlternativeName.Subject && isPermitted && value is not [_, 0];
             HasDistance |= tree.HasData;
-            if (Word(kind) is null)
-                HasUnknownKind = true;
-            else if (!IsWellFormed(constraint))
-                throw RefusedCertificateException.Malformed("invalid NameConstraints extension");
-            else
-                list.Add(constraint);
+            switch (tag - DerReader.Field)
+            {
+                case AlternativeName.Address:
+                    NetworkConstraint? network = NetworkConstraint.Read(value);
+                    tree.Require(network is not null);
+                    (isPermitted ? _permittedNetworks : _excludedNetworks).Add(network!);
+                    break;
+                case (AlternativeName.Dns or AlternativeName.Mail or AlternativeName.Uri) and var kind:
+                    var constraint = new TextConstraint(kind, Encoding.Latin1.GetString(value));
+                    tree.Require(Ascii.IsValid(value) && constraint.IsWellFormed);
+                    (isPermitted ? _permitted : _excluded).Add(constraint);
+                    break;
+                default:
+                    HasUnknownKind = true;
+                    break;
+            }
         }
     }
 
-    private static bool IsWellFormed(AlternativeName constraint)
+    /// <summary>Under any constraint, Go rejects a name that it cannot read, whatever its kind.</summary>
+    private string? Problem(AlternativeName name) => name.Kind switch
     {
-        ReadOnlySpan<byte> value = constraint.Value.Span;
-        if (constraint.Kind == AlternativeName.Address)
-            return value.Length is 8 or 32 && IsPrefixMask(value[(value.Length / 2)..]);
-        string text = constraint.Text;
-        if (!Ascii.IsValid(value) || (constraint.Kind == AlternativeName.Uri && HostNames.TryParseAddress(text, out _)))
-            return false;
-        return constraint.Kind == AlternativeName.Mail && text.Contains('@', StringComparison.Ordinal)
-            ? NameSyntax.ReadMailbox(text) is not null
-            : NameSyntax.Labels(text is ['.', _, ..] ? text[1..] : text) is not null;
-    }
-
-    private static bool IsPrefixMask(ReadOnlySpan<byte> mask) => mask.TrimStart(byte.MaxValue).TrimEnd(byte.MinValue) switch
-    {
-        [] => true,
-        [var last] => int.IsPow2(256 - last),
-        _ => false,
-    };
-
-    /// <summary>The labels of a name's domain. Under any constraint, Go rejects a name that it cannot read, whatever its kind.</summary>
-    private static string[] LabelsOf(AlternativeName name)
-    {
-        string? domain = name.Kind switch
-        {
-            AlternativeName.Uri => HostOf(name.Text),
-            AlternativeName.Mail => NameSyntax.ReadMailbox(name.Text)?.Domain,
-            _ => name.Text,
-        };
-        return (domain is null ? null : NameSyntax.Labels(domain)) ?? throw new RefusedCertificateException(
-            CertificateRule.Constraint,
-            $"x509: cannot parse {(name.Kind == AlternativeName.Mail ? "rfc822Name" : "dnsName")} {GoQuote.Of(name.Text)}");
-    }
-
-    private static bool Covers(AlternativeName constraint, AlternativeName name, string[] labels, bool isExcluded)
-    {
-        if (name.Kind == AlternativeName.Address)
-            return CoversAddress(constraint.Value.Span, name.Value.Span);
-        return name.Kind == AlternativeName.Mail && NameSyntax.ReadMailbox(constraint.Text) is var (localPart, domain)
-            ? localPart == NameSyntax.ReadMailbox(name.Text)?.LocalPart
-                && domain.Equals(string.Join('.', labels), StringComparison.OrdinalIgnoreCase)
-            : CoversDomain(constraint.Text, labels, isExcluded);
-    }
-
-    private static string HostOf(string uri) => NameSyntax.HostOf(uri) switch
-    {
-        null or "" => throw NotAuthorized($"URI with empty host ({GoQuote.Of(uri)}) cannot be matched against constraints"),
-        var host when host[0] == '[' || HostNames.TryParseAddress(host, out _) =>
-            throw NotAuthorized($"URI with IP ({GoQuote.Of(uri)}) cannot be matched against constraints"),
-        var host => host,
-    };
-
-    /// <param name="constraint">Address and mask, of one length.</param>
-    private static bool CoversAddress(ReadOnlySpan<byte> constraint, ReadOnlySpan<byte> address)
-    {
-        if (constraint.Length != address.Length * 2)
-            return false;
-        for (int i = 0; i < address.Length; i++)
-        {
-            byte mask = constraint[address.Length + i];
-            if ((address[i] & mask) != (constraint[i] & mask))
-                return false;
-        }
-        return true;
-    }
-
-    /// <summary>A domain covers itself and everything below it; with a leading dot only what is below.</summary>
-    private static bool CoversDomain(string constraint, string[] labels, bool isExcluded)
-    {
-        if (constraint.Length == 0)
-            return true;
-        bool isBelowOnly = constraint[0] == '.';
-        string[] wanted = NameSyntax.Labels(isBelowOnly ? constraint[1..] : constraint) ?? [];
-        if (labels.Length < wanted.Length || (isBelowOnly && labels.Length == wanted.Length))
-            return false;
-        // A wildcard stands for any first label, so it may stand for an excluded one.
-        bool matchesFirst = isExcluded && labels[0] == "*" && labels.Length == wanted.Length && wanted.Length > 1;
-        return labels[^wanted.Length..].Skip(matchesFirst ? 1 : 0).SequenceEqual(wanted.Skip(matchesFirst ? 1 : 0), StringComparer.OrdinalIgnoreCase);
-    }
-
-    private static string? Word(int kind) => kind switch
-    {
-        AlternativeName.Dns => "DNS name",
-        AlternativeName.Address => "IP address",
-        AlternativeName.Mail => "email address",
-        AlternativeName.Uri => "URI",
+        AlternativeName.Address => AddressProblem(name),
+        AlternativeName.Dns => NameSyntax.IsDomain(name.Text)
+            ? TextProblem("DNS name", name, localPart: null, name.Text)
+            : $"cannot parse dnsName {GoQuote.Of(name.Text)}",
+        AlternativeName.Mail => NameSyntax.ReadMailbox(name.Text) is var (localPart, domain)
+            ? TextProblem("email address", name, localPart, domain)
+            : $"cannot parse rfc822Name {GoQuote.Of(name.Text)}",
+        AlternativeName.Uri => UriProblem(name),
         _ => null,
     };
 
-    private static string Describe(AlternativeName constraint)
+    private string? AddressProblem(AlternativeName name) => Verdict(
+        "IP address", name.ToAddress().ToString(), _excludedNetworks.Find(network => network.Excludes(name.Value.Span))?.ToString(),
+        _permittedNetworks.Count == 0 || NetworkConstraint.IsPermitted(name.Value.Span, _permittedNetworks));
+
+    private string? UriProblem(AlternativeName name)
     {
-        if (constraint.Kind != AlternativeName.Address)
-            return constraint.Text;
-        ReadOnlySpan<byte> value = constraint.Value.Span;
-        int ones = 0;
-        foreach (byte part in value[(value.Length / 2)..])
-            ones += System.Numerics.BitOperations.PopCount(part);
-        return $"{new IPAddress(value[..(value.Length / 2)])}/{ones}";
+        string hostAndPort = NameSyntax.HostOf(name.Text) ?? "";
+        if (hostAndPort.Length == 0)
+            return $"URI with empty host ({GoQuote.Of(name.Text)}) cannot be matched against constraints";
+        string[] parts = hostAndPort.Split(':');
+        if (hostAndPort[0] == '[' || HostNames.TryParseAddress(parts[0], out _))
+            return $"URI with IP ({GoQuote.Of(name.Text)}) cannot be matched against constraints";
+        return NameSyntax.IsDomain(parts[0]) && (parts.Length == 1 || (parts.Length == 2 && !parts[0].Contains(']', StringComparison.Ordinal)))
+            ? TextProblem("URI", name, localPart: null, parts[0])
+            : $"cannot parse URI host {GoQuote.Of(hostAndPort)}";
     }
 
-    private static RefusedCertificateException NotAuthorized(string detail) =>
-        new(CertificateRule.Constraint, "x509: a root or intermediate certificate is not authorized to sign for this name: " + detail);
+    private string? TextProblem(string word, AlternativeName name, string? localPart, string domain) => Verdict(
+        word, name.Text,
+        _excluded.Find(one => one.Kind == name.Kind && (one.Covers(localPart, domain) || one.MayBeMeantBy(domain)))?.Text,
+        !_permitted.Exists(one => one.Kind == name.Kind) || _permitted.Exists(one => one.Kind == name.Kind && one.Covers(localPart, domain)));
+
+    private static string? Verdict(string word, string name, string? excludedBy, bool isPermitted) =>
+        excludedBy is not null ? $"{word} {GoQuote.Of(name)} is excluded by constraint {GoQuote.Of(excludedBy)}"
+        : isPermitted ? null
+        : $"{word} {GoQuote.Of(name)} is not permitted by any constraint";
+
+    /// <summary>A domain, or one mailbox.</summary>
+    private sealed record TextConstraint(int Kind, string Text)
+    {
+        private readonly (string LocalPart, string Domain)? _mailbox = Kind == AlternativeName.Mail ? NameSyntax.ReadMailbox(Text) : null;
+
+        public bool IsWellFormed => Kind == AlternativeName.Mail && Text.Contains('@', StringComparison.Ordinal)
+            ? _mailbox is not null
+            : NameSyntax.IsDomain(Text is ['.', _, ..] ? Text[1..] : Text)
+                && !(Kind == AlternativeName.Uri && HostNames.TryParseAddress(Text, out _));
+
+        /// <summary>A domain covers itself and everything below it; with a leading dot only what is below.</summary>
+        public bool Covers(string? localPart, string domain) => _mailbox is { } mailbox
+            ? mailbox.LocalPart == localPart && Ascii.EqualsIgnoreCase(mailbox.Domain, domain)
+            : domain.EndsWith(Text, StringComparison.OrdinalIgnoreCase)
+                && (Text is "" or ['.', ..] || domain.Length == Text.Length || domain[^(Text.Length + 1)] == '.');
+
+        /// <summary>A wildcard stands for any first label, so it may stand for that of this domain.</summary>
+        public bool MayBeMeantBy(string domain) => _mailbox is null && domain.StartsWith('*')
+            && domain.IndexOf('.', StringComparison.Ordinal) is >= 0 and var wanted && Text.IndexOf('.', StringComparison.Ordinal) is >= 0 and var own
+            && Ascii.EqualsIgnoreCase(domain.AsSpan(wanted), Text.AsSpan(own));
+    }
 }

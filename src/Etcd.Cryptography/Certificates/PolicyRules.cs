@@ -1,5 +1,3 @@
-using System.Formats.Asn1;
-
 namespace Etcd.Cryptography.Certificates;
 
 /// <summary>What a certificate says about policies: the names of the rules by which certificates are issued, and what an authority demands of
@@ -8,9 +6,10 @@ namespace Etcd.Cryptography.Certificates;
 /// policy holds for the whole chain, and none does.</remarks>
 internal sealed class PolicyRules
 {
-    private const string Any = "2.5.29.32.0";
+    /// <summary>2.5.29.32.0. Policies are kept as the hex of their bytes, because their numbers may have any size.</summary>
+    private const string Any = "551D2000";
 
-    private static readonly Asn1Tag s_requireExplicit = new(TagClass.ContextSpecific, 0), s_inhibitMapping = new(TagClass.ContextSpecific, 1);
+    private const int RequireExplicit = DerReader.Field, InhibitMapping = DerReader.Field + 1;
 
     private readonly HashSet<string> _policies = new(StringComparer.Ordinal);
     private readonly List<(string Issuers, string Subjects)> _mappings = [];
@@ -19,33 +18,33 @@ internal sealed class PolicyRules
     private long? _requireExplicit, _inhibitMapping, _inhibitAny;
 
     /// <exception cref="RefusedCertificateException">A policy is there twice.</exception>
-    public void ReadPolicies(AsnReader list)
+    public void ReadPolicies(DerReader list)
     {
         while (list.HasData)
         {
-            if (!_policies.Add(list.ReadSequence().ReadObjectIdentifier()))
-                throw RefusedCertificateException.Malformed("invalid certificate policies");
+            bool isNew = _policies.Add(Convert.ToHexString(list.Open().ReadOidBytes().Span));
+            list.Require(isNew);
         }
     }
 
-    public void ReadMappings(AsnReader list)
+    public void ReadMappings(DerReader list)
     {
         while (list.HasData)
         {
-            AsnReader mapping = list.ReadSequence();
-            _mappings.Add((mapping.ReadObjectIdentifier(), mapping.ReadObjectIdentifier()));
+            DerReader mapping = list.Open();
+            _mappings.Add((Convert.ToHexString(mapping.Read(DerReader.Oid).Span), Convert.ToHexString(mapping.Read(DerReader.Oid).Span)));
         }
     }
 
-    public void ReadConstraints(AsnReader fields)
+    public void ReadConstraints(DerReader fields)
     {
-        if (fields.HasData && fields.PeekTag().HasSameClassAndValue(s_requireExplicit))
-            _requireExplicit = ReadCount(fields, s_requireExplicit);
-        if (fields.HasData && fields.PeekTag().HasSameClassAndValue(s_inhibitMapping))
-            _inhibitMapping = ReadCount(fields, s_inhibitMapping);
+        if (fields.Has(RequireExplicit))
+            _requireExplicit = Demand(fields.ReadInt64(RequireExplicit));
+        if (fields.Has(InhibitMapping))
+            _inhibitMapping = Demand(fields.ReadInt64(InhibitMapping));
     }
 
-    public void ReadInhibitAny(AsnReader value) => _inhibitAny = ReadCount(value, Asn1Tag.Integer);
+    public void ReadInhibitAny(DerReader value) => _inhibitAny = Demand(value.ReadInt64());
 
     /// <param name="chain">From the certificate under test to the anchor, whose own demands do not count.</param>
     public static bool Hold(ReadOnlySpan<CertificateFields> chain)
@@ -107,6 +106,6 @@ internal sealed class PolicyRules
         return true;
     }
 
-    private static long ReadCount(AsnReader reader, Asn1Tag tag) =>
-        reader.TryReadInt64(out long count, tag) && count >= 0 ? count : throw RefusedCertificateException.Malformed("invalid policy constraints extension");
+    // Compat: Go takes a negative count for no demand.
+    private static long? Demand(long count) => count < 0 ? null : count;
 }

@@ -12,7 +12,7 @@ public static class ServerCertificateCheck
 
     /// <summary>For <see cref="SslClientAuthenticationOptions.RemoteCertificateValidationCallback"/>.</summary>
     /// <param name="trusted">Null: the authorities of this machine.</param>
-    /// <param name="acceptsCommonName">A certificate without alternative names counts for its common name, as in curl.</param>
+    /// <param name="acceptsCommonName">See <see cref="ChainVerifier.Verify"/>.</param>
     /// <returns>Throws an <see cref="AuthenticationException"/> with Go's text if the server is refused, because false would lose the
     /// reason.</returns>
     public static RemoteCertificateValidationCallback By(CertificatePool? trusted, bool acceptsCommonName = false)
@@ -20,13 +20,11 @@ public static class ServerCertificateCheck
         if (!OpenSslLibrary.IsPresent)
             throw new AuthenticationException($"tls: {OpenSslLibrary.Problem}; {OpenSslLibrary.Fix}");
         HomeFolder.EnsureIfUnknown();
-        return (sender, certificate, chain, errors) =>
-        {
-            bool isNameChecked = acceptsCommonName && !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
-            return Problem(certificate, chain, trusted, isNameChecked ? "" : ((SslStream)sender).TargetHostName) is { } problem
+        // What the framework has found out is ignored.
+        return (sender, certificate, chain, _) =>
+            Problem(certificate, chain, trusted, ((SslStream)sender).TargetHostName, acceptsCommonName) is { } problem
                 ? throw new AuthenticationException("tls: failed to verify certificate: " + problem)
                 : true;
-        };
     }
 
     /// <summary>For a client without TLS settings that may meet an https address: the authorities of this machine count.</summary>
@@ -43,9 +41,10 @@ public static class ServerCertificateCheck
 
     /// <param name="chain">As the framework hands it to the callback.</param>
     /// <returns>Go's text, or null if the certificate is accepted.</returns>
-    public static string? Problem(X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host) => certificate is null
+    public static string? Problem(
+        X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host, bool acceptsCommonName = false) => certificate is null
         ? "x509: the server shows no certificate"
         : ChainVerifier.Verify(
             certificate.GetRawCertData(), new CertificatePool(chain?.ChainPolicy.ExtraStore ?? []), trusted ?? SystemAuthorities.Pool,
-            ChainVerifier.ServerUsage, host, DateTime.UtcNow).Refusal?.Error;
+            ChainVerifier.ServerUsage, host, DateTime.UtcNow, acceptsCommonName).Refusal?.Error;
 }

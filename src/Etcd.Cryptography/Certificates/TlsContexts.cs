@@ -30,8 +30,8 @@ public static partial class TlsContexts
     public static SslStreamCertificateContext Create(X509Certificate2 pair) => WithChain(pair, []);
 
     /// <summary>Go ignores the key usage, but TLS 1.2 in other libraries demands this one.</summary>
-    public static bool LacksUsageForSigning(X509Certificate2 certificate) => certificate.Extensions.OfType<X509KeyUsageExtension>()
-        .Any(static usage => !usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature));
+    public static bool LacksUsageForSigning(X509Certificate2 certificate) =>
+        CertificateFields.Of(certificate)?.Extensions.LacksDigitalSignature == true;
 
     internal static SslStreamCertificateContext Create(
         X509Certificate2 certificate, IEnumerable<X509Certificate2> intermediates, AsymmetricAlgorithm key, TlsKeys keys) => key switch

@@ -91,6 +91,8 @@ internal sealed class TransportPolicies : IDisposable
         foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
+            if (policy.LostAuthority is { } lost)
+                yield return new(HealthLevel.Warning, "would not trust every CA of a file") { Cause = lost.Message, Fix = lost.Fix };
             if (policy.ChainProblem is { } unsent)
             {
                 yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate")

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
@@ -53,7 +54,7 @@ public sealed record Bundle(IReadOnlyList<X509Certificate2> Chain, X509Certifica
 
     private (IReadOnlyList<string>? OcspUrls, bool HasCrl) DescribeRevocation()
     {
-        string[] urls = [.. Certificate.Extensions.OfType<X509AuthorityInformationAccessExtension>().SelectMany(static access => access.EnumerateOcspUris())];
+        string[] urls = [.. CertificateFields.Of(Certificate)?.Extensions.OcspUrls ?? []];
         bool hasCrl = Certificate.Extensions.Any(static extension => extension.Oid?.Value == "2.5.29.31");
         return (urls.Length > 0 ? urls : null, hasCrl);
     }

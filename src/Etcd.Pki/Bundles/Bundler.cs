@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Networking.Dialling;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -180,8 +181,7 @@ public sealed class Bundler
         X509Certificate2? current = last;
         for (int fetches = 0; current is not null && fetches < MostFetches; fetches++)
         {
-            string? url = current.Extensions.OfType<X509AuthorityInformationAccessExtension>()
-                .SelectMany(static access => access.EnumerateCAIssuersUris())
+            string? url = CertificateFields.Of(current)?.Extensions.IssuerUrls
                 .FirstOrDefault(static url => url.StartsWith("http://", StringComparison.OrdinalIgnoreCase));
             current = url is null ? null : await FetchAsync(http, url, cancellation);
             if (current is null)
@@ -296,7 +296,7 @@ public sealed class Bundler
     }
 
     private static bool HasOcsp(X509Certificate2 certificate) =>
-        certificate.Extensions.OfType<X509AuthorityInformationAccessExtension>().Any(static access => access.EnumerateOcspUris().Any());
+        CertificateFields.Of(certificate)?.Extensions.OcspUrls.Any() == true;
 
     private static bool IsCa(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(static constraints => constraints.CertificateAuthority);

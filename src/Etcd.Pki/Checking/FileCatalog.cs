@@ -70,6 +70,8 @@ internal sealed class FileCatalog
             return;
         }
         IReadOnlyList<PemItem> blocks = PemItem.ReadAll(text);
+        if (blocks.Count > 0 && PemItem.DescribeBroken(text) is { } broken)
+            _findings.Add(new Finding(FindingLevel.Error, path, $"{broken}, which etcd skips", PemItem.BrokenFix));
         if (blocks.Count == 0)
         {
             _findings.Add(new Finding(

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
@@ -43,7 +42,14 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
             findings.AddRange(CheckStrength(file.Path, certificate));
             if (LacksAlgorithmOf(certificate))
                 findings.Add(new Finding(FindingLevel.Warning, file.Path, "has a CA that this machine cannot use", MlDsa.Problem));
-            if (certificate.Extensions.OfType<X509KeyUsageExtension>().FirstOrDefault() is { } usage && !usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign))
+            if (new CertificatePool((X509Certificate2[])[certificate]).Damage is { } damage)
+            {
+                findings.Add(new Finding(
+                    FindingLevel.Error, file.Path,
+                    $"has a CA that is not trusted, \"{SubjectName.FromDer(certificate.SubjectName)}\", because it cannot be read: {damage}",
+                    "issue that CA certificate again, or remove it from the file"));
+            }
+            if (CertificateFields.Of(certificate) is { Extensions.AllowsSigning: false })
                 findings.Add(new Finding(FindingLevel.Error, file.Path, "is a CA without the usage \"cert sign\": nothing that it signed is accepted", "make a new CA: cfssl gencert -initca csr.json | cfssljson -bare ca"));
         }
         string names = string.Join("; ", file.Certificates.Select(static certificate =>
@@ -112,6 +118,13 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         bool isInsecure = refusal.Error.Contains("insecure algorithm", StringComparison.Ordinal);
         if (isItself && (isInsecure || refusal.Rule is CertificateRule.Expired or CertificateRule.NotYetValid or CertificateRule.Usage))
             yield break; // The other checks say so.
+        if (refusal.Rule == CertificateRule.Sent)
+        {
+            yield return new Finding(
+                FindingLevel.Error, file.Path, $"has an unusable certificate after its first. The other side will say \"{refusal.Error}\"",
+                "remove that certificate from the file, or issue it again");
+            yield break;
+        }
         string mend = fixes.Reissue(file.Path, certificate, file.Role ?? EtcdRole.Peer, []);
         if (refusal.Rule != CertificateRule.UnknownAuthority || isInsecure)
         {
@@ -179,12 +192,11 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         bool isTrusted = authorities.Any(ca => ca.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
         if (!isTrusted && (algorithm.Contains("SHA1", StringComparison.Ordinal) || algorithm.StartsWith("MD", StringComparison.Ordinal)))
             yield return new Finding(FindingLevel.Error, path, $"is signed with {algorithm}. The other side will say \"cannot verify signature: insecure algorithm {algorithm}\"", "issue it again from a CA with a newer tool: cfssl signs with SHA-256 or better");
-        using RSA? rsa = certificate.GetRSAPublicKey();
-        if (rsa is { KeySize: < 2048 })
+        if (CertificateFields.Of(certificate)?.RsaBits is > 0 and < 2048 and var bits)
         {
             yield return new Finding(
-                rsa.KeySize < 1024 ? FindingLevel.Error : FindingLevel.Warning, path,
-                $"has an RSA key of {rsa.KeySize} bits, which {(rsa.KeySize < 1024 ? "members" : "clients that use OpenSSL")} refuse", "make a new key of at least 2048 bits: cfssl gencert with \"key\": {\"algo\": \"rsa\", \"size\": 2048}");
+                bits < 1024 ? FindingLevel.Error : FindingLevel.Warning, path,
+                $"has an RSA key of {bits} bits, which {(bits < 1024 ? "members" : "clients that use OpenSSL")} refuse", "make a new key of at least 2048 bits: cfssl gencert with \"key\": {\"algo\": \"rsa\", \"size\": 2048}");
         }
     }
 
@@ -208,14 +220,13 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
 
     private static string Usages(X509Certificate2 certificate)
     {
-        X509EnhancedKeyUsageExtension? usages = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault();
-        if (usages is null)
+        if (CertificateFields.Of(certificate)?.Extensions.Usages is not [_, ..] usages)
             return "any use";
-        IEnumerable<string> words = usages.EnhancedKeyUsages.Cast<Oid>().Select(static usage => usage.Value switch
+        IEnumerable<string> words = usages.Select(static usage => usage switch
         {
             UsageNames.ServerAuthOid => "servers",
             UsageNames.ClientAuthOid => "clients",
-            var other => other ?? "",
+            _ => usage,
         });
         return string.Join(" and ", words);
     }

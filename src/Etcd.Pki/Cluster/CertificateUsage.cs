@@ -20,7 +20,9 @@ public static class CertificateUsage
 
     /// <summary>True if the certificate may itself issue certificates.</summary>
     public static bool IsAuthority(X509Certificate2 certificate) =>
-        certificate.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault() is { CertificateAuthority: true };
+        CertificateFields.Of(certificate) is { } fields
+            ? fields.Extensions.IsAuthority == true
+            : certificate.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault() is { CertificateAuthority: true };
 
     /// <summary>The same for a certificate that is trusted. Version 1 has no extensions, so Go, OpenSSL and Java take any such root.
     /// </summary>

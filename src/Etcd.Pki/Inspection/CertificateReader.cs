@@ -41,9 +41,10 @@ public static class CertificateReader
 
     /// <summary>Reads one certificate and looks at every part of it that we use: the framework would find damage only when asked.</summary>
     /// <exception cref="PkiException">1003: the bytes are not a certificate, or a part of it is broken.</exception>
-    public static X509Certificate2 ReadDer(ReadOnlySpan<byte> der) => CertificateFiles.TryLoad(der, out X509Certificate2? certificate)
-        ? certificate
-        : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ParseFailed);
+    public static X509Certificate2 ReadDer(ReadOnlySpan<byte> der) =>
+        CertificateFiles.TryLoadForIssuing(der, out X509Certificate2? certificate)
+            ? certificate
+            : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ParseFailed);
 
     /// <summary>Reads certificates in PEM, base64 or DER form, also the ones of a PKCS#7 or PKCS#12 container.</summary>
     /// <param name="bytes">The file.</param>

@@ -76,7 +76,11 @@ public sealed record AlternativeNames
     public static AlternativeNames FromExtension(ReadOnlyMemory<byte> der) => Sort(() => AlternativeName.ReadAll(der));
 
     /// <summary>The names of a certificate; none if it has no such extension, or is of version 1 or 2, where no extension counts.</summary>
-    public static AlternativeNames Of(X509Certificate2 certificate) => Sort(() => CertificateNames.Of(certificate).Alternative);
+    /// <remarks>Tools also show the names of a certificate that no verifier reads, and issue it again for them.</remarks>
+    public static AlternativeNames Of(X509Certificate2 certificate) =>
+        CertificateFields.Of(certificate) is { } fields ? Sort(() => fields.Names.Alternative)
+        : certificate.Extensions[Oid] is { } extension ? FromExtension(extension.RawData)
+        : None;
 
     private static AlternativeNames Sort(Func<IReadOnlyList<AlternativeName>> read)
     {

@@ -20,18 +20,18 @@ internal sealed class SslStreamHandshake(
     public async ValueTask<HandshakeResult> RunAsync(IDuplexPipe transport, PipeOptions inputOptions, FirstBytes first, bool speaksHttp2, CancellationToken cancellationToken)
     {
         var stream = new SslStream(new DuplexStream(transport));
-        TlsRefusal? refusal = null;
+        Verdict verdict = default;
         HandshakeResult result = default;
         try
         {
-            await stream.AuthenticateAsServerAsync(Options(speaksHttp2, (certificate, chain) => (refusal = Judge(certificate, chain)) is null), cancellationToken);
-            result = new HandshakeResult(new SslStreamConnection(stream), null, "");
+            await stream.AuthenticateAsServerAsync(Options(speaksHttp2, (certificate, chain) => (verdict = Judge(certificate, chain)).Accepted is not null), cancellationToken);
+            result = new HandshakeResult(new SslStreamConnection(stream, verdict.Accepted?.Certificate), null, "");
         }
         catch (Exception failed) when (failed is AuthenticationException or InvalidOperationException or NotSupportedException)
         {
             // Only Windows' TLS has an alert for a certificate that the callback has rejected.
-            bool sendsNoAlert = refusal is not null && Os.IsUnix;
-            refusal ??= new TlsRefusal(TlsRule.Broken, $"tls: {(failed.InnerException ?? failed).Message}", "", "the two sides share no version, cipher suite or protocol", null);
+            bool sendsNoAlert = verdict.Refusal is not null && Os.IsUnix;
+            TlsRefusal refusal = verdict.Refusal ?? new TlsRefusal(TlsRule.Broken, $"tls: {(failed.InnerException ?? failed).Message}", "", "the two sides share no version, cipher suite or protocol", null);
             result = new HandshakeResult(null, refusal, stream.TargetHostName) { SendsNoAlert = sendsNoAlert };
         }
         finally
@@ -71,12 +71,9 @@ internal sealed class SslStreamHandshake(
 
     private static readonly TlsCipherSuite[] s_tls13 = [TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256];
 
-    private TlsRefusal? Judge(X509Certificate? certificate, X509Chain? chain)
-    {
-        if (certificate is null)
-            return Explaining.HandshakeTexts.NoCertificate(verifier!.Settings);
-        return verifier!.CheckCaller(certificate.GetRawCertData(), Presented(chain)).Refusal;
-    }
+    private Verdict Judge(X509Certificate? certificate, X509Chain? chain) => certificate is null
+        ? new Verdict(null, Explaining.HandshakeTexts.NoCertificate(verifier!.Settings))
+        : verifier!.CheckCaller(certificate.GetRawCertData(), Presented(chain));
 
     public static IReadOnlyList<byte[]> Presented(X509Chain? chain) => [.. (chain?.ChainPolicy.ExtraStore ?? []).Select(static certificate => certificate.RawData)];
 
@@ -84,14 +81,13 @@ internal sealed class SslStreamHandshake(
     {
         private readonly SslStream _stream;
 
-        public SslStreamConnection(SslStream stream)
+        public SslStreamConnection(SslStream stream, X509Certificate2? caller)
         {
             _stream = stream;
             Input = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
             Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true));
             Features = new TlsFeatures(
-                stream.SslProtocol, stream.NegotiatedCipherSuite, stream.NegotiatedApplicationProtocol.Protocol, stream.TargetHostName,
-                stream.RemoteCertificate is { } caller ? X509CertificateLoader.LoadCertificate(caller.GetRawCertData()) : null);
+                stream.SslProtocol, stream.NegotiatedCipherSuite, stream.NegotiatedApplicationProtocol.Protocol, stream.TargetHostName, caller);
         }
 
         public PipeReader Input { get; }

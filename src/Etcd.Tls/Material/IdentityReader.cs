@@ -44,7 +44,7 @@ internal sealed class IdentityReader(
             warnings.Add(_inUse is not null ? throw Convert(damage) : Convert(damage));
         if (LastingFault(leaf) is { } fault)
             warnings.Add(_inUse is not null && LastingFault(_inUse) is null ? throw fault : fault);
-        warnings.AddRange(new[] { Unreadable(pair), NotYetValid(leaf), MissingNames(leaf), MissingKeyUsage(leaf) }
+        warnings.AddRange(new[] { Skipped(certificatePem), Unreadable(pair), NotYetValid(leaf), MissingNames(leaf), MissingKeyUsage(leaf) }
             .OfType<TlsConfigException>());
         foreach (TlsConfigException warning in warnings)
             log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Fix));
@@ -107,6 +107,10 @@ internal sealed class IdentityReader(
                 + "\"server auth\" and \"client auth\", or name a second pair with --peer-client-cert-file and --peer-client-key-file")
             : null;
     }
+
+    private TlsConfigException? Skipped(PemFile file) => PemItem.DescribeBroken(file.Text) is { } broken
+        ? certFile.Refuse("a PEM block is skipped", $"{broken}: {PemItem.BrokenFix}")
+        : null;
 
     private TlsConfigException? Unreadable(KeyPair pair) =>
         new CertificatePool([pair.Certificate, .. pair.Intermediates]).Damage is { } damage

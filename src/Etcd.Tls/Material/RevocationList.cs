@@ -1,6 +1,5 @@
 using System.Formats.Asn1;
 using System.Numerics;
-using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -48,9 +47,6 @@ internal sealed class RevocationList
         }
     }
 
-    public static BigInteger SerialOf(X509Certificate2 certificate) =>
-        new(certificate.SerialNumberBytes.Span, isUnsigned: true, isBigEndian: true);
-
     /// <summary>The text for the first serial number that is on the list; null if none is.</summary>
     public string? Problem(params ReadOnlySpan<BigInteger> serials)
     {
@@ -62,23 +58,29 @@ internal sealed class RevocationList
         return null;
     }
 
-    /// <param name="bytes">One list in DER, or any number of them in PEM, as for several CAs.</param>
+    /// <param name="bytes">Any number of lists in DER or PEM, as for several CAs.</param>
     /// <exception cref="AsnContentException">Not a revocation list.</exception>
     internal static RevocationList Parse(byte[] bytes)
     {
         var list = new RevocationList();
         string text = TextFile.DecodePem(bytes);
-        // Joined lists are parted, because a list that is skipped would admit those whom it names.
-        IEnumerable<PemItem> blocks = PemItem.ReadAll(PemItem.DescribeJoined(text) is null ? text : PemItem.Tidy(text))
-            .Where(static block => block.Label == "X509 CRL");
-        foreach (byte[] der in blocks.Select(static block => block.Bytes).DefaultIfEmpty(bytes))
-            list.Add(der);
+        // A list that is skipped would admit those whom it names, so joined lists are parted, and a broken one is an error.
+        text = PemItem.DescribeJoined(text) is null ? text : PemItem.Tidy(text);
+        byte[][] blocks = [.. PemItem.ReadAll(text).Where(static block => block.Label == "X509 CRL").Select(static block => block.Bytes)];
+        if (blocks.Length > 0 && PemItem.DescribeBroken(text) is not null)
+            throw new AsnContentException();
+        foreach (byte[] der in blocks.DefaultIfEmpty(bytes))
+        {
+            var lists = new AsnReader(der, AsnEncodingRules.DER);
+            do
+                list.Add(lists.ReadSequence().ReadSequence());
+            while (lists.HasData);
+        }
         return list;
     }
 
-    private void Add(byte[] der)
+    private void Add(AsnReader contents)
     {
-        AsnReader contents = new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadSequence();
         if (contents.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
             contents.ReadInteger(); // The version; absent in version 1.
         contents.ReadSequence(); // Signature algorithm.

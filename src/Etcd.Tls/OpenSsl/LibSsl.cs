@@ -80,6 +80,9 @@ internal static unsafe partial class LibSsl
     public static partial void SSL_free(nint ssl);
 
     [LibraryImport(Ssl)]
+    public static partial void SSL_set_msg_callback(SslHandle ssl, delegate* unmanaged<int, int, int, byte*, nuint, nint, nint, void> callback);
+
+    [LibraryImport(Ssl)]
     public static partial void SSL_set_accept_state(SslHandle ssl);
 
     [LibraryImport(Ssl)]
@@ -140,9 +143,6 @@ internal static unsafe partial class LibSsl
     public static partial nint d2i_X509(nint reuse, byte** bytes, nint length);
 
     [LibraryImport(Crypto)]
-    public static partial int i2d_X509(nint certificate, byte** bytes);
-
-    [LibraryImport(Crypto)]
     public static partial void X509_free(nint certificate);
 
     [LibraryImport(Crypto)]
@@ -151,22 +151,8 @@ internal static unsafe partial class LibSsl
     [LibraryImport(Crypto)]
     public static partial void EVP_PKEY_free(nint key);
 
-    /// <summary>Borrowed.</summary>
-    [LibraryImport(Crypto)]
-    public static partial nint X509_STORE_CTX_get0_cert(nint store);
-
-    /// <summary>Borrowed.</summary>
-    [LibraryImport(Crypto)]
-    public static partial nint X509_STORE_CTX_get0_untrusted(nint store);
-
     [LibraryImport(Crypto)]
     public static partial void X509_STORE_CTX_set_error(nint store, int error);
-
-    [LibraryImport(Crypto)]
-    public static partial int OPENSSL_sk_num(nint stack);
-
-    [LibraryImport(Crypto)]
-    public static partial nint OPENSSL_sk_value(nint stack, int index);
 
     [LibraryImport(Crypto)]
     public static partial void ERR_clear_error();
@@ -176,19 +162,4 @@ internal static unsafe partial class LibSsl
 
     [LibraryImport(Crypto)]
     public static partial nint ERR_reason_error_string(nuint error);
-
-    /// <summary>A certificate as DER.</summary>
-    public static byte[] ToDer(nint certificate)
-    {
-        int length = i2d_X509(certificate, null);
-        if (length <= 0)
-            return [];
-        byte[] der = new byte[length];
-        fixed (byte* start = der)
-        {
-            byte* cursor = start;
-            _ = i2d_X509(certificate, &cursor);
-        }
-        return der;
-    }
 }

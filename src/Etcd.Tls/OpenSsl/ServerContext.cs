@@ -18,6 +18,9 @@ internal sealed unsafe class ServerContext : IDisposable
 
     private const ulong NoCompression = 1UL << 17, NoRenegotiation = 1UL << 30, NoTicket = 1UL << 14, CipherServerPreference = 1UL << 22;
 
+    /// <summary>The verifier needs a caller's certificates as they are sent. Go does not take compressed ones either.</summary>
+    private const ulong NoCompressedCertificates = 1UL << 33;
+
     /// <summary>At the distributions' level OpenSSL does not send a certificate that is signed with SHA-1. Go sends it, and the other side
     /// decides. What the handshake itself may use is listed in <see cref="SignatureAlgorithms"/> and the suites.</summary>
     private const int SecurityLevel = 0;
@@ -42,7 +45,7 @@ internal sealed unsafe class ServerContext : IDisposable
             throw new TlsConfigException($"tls: {OpenSslError.Take().Text}", "OpenSSL could not be set up on this machine");
         LibSsl.ERR_clear_error();
         LibSsl.SSL_CTX_set_security_level(Handle, SecurityLevel);
-        _ = LibSsl.SSL_CTX_set_options(Handle, NoCompression | NoRenegotiation | CipherServerPreference);
+        _ = LibSsl.SSL_CTX_set_options(Handle, NoCompression | NoCompressedCertificates | NoRenegotiation | CipherServerPreference);
         Control(SetMinVersion, (int)versions.Minimum);
         Control(SetMaxVersion, (int)versions.Maximum);
         Control(SetMode, ModeReleaseBuffers);

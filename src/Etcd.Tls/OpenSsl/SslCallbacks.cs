@@ -56,6 +56,15 @@ internal static unsafe class SslCallbacks
         return LibSsl.AlpnAlertFatal;
     }
 
+    /// <summary>Keeps the client's Certificate message. What OpenSSL has parsed would be written anew, with its faults repaired.</summary>
+    [UnmanagedCallersOnly]
+    public static void SeeMessage(int isSent, int version, int contentType, byte* message, nuint length, nint ssl, nint argument)
+    {
+        const int Handshake = 22;
+        if (isSent == 0 && contentType == Handshake && length > 0 && message[0] == CertificateMessage.Type && t_current is { } session)
+            session.CallersMessage = new ReadOnlySpan<byte>(message, (int)length).ToArray();
+    }
+
     /// <summary>Replaces OpenSSL's own verification of the client's certificate.</summary>
     /// <returns>1 to accept; the error that is set decides which alert goes out.</returns>
     [UnmanagedCallersOnly]
@@ -63,9 +72,7 @@ internal static unsafe class SslCallbacks
     {
         try
         {
-            byte[] der = LibSsl.ToDer(LibSsl.X509_STORE_CTX_get0_cert(store));
-            nint others = LibSsl.X509_STORE_CTX_get0_untrusted(store);
-            int error = t_current!.JudgeCaller(der, ReadAfterLeaf(others));
+            int error = t_current!.JudgeCaller();
             LibSsl.X509_STORE_CTX_set_error(store, error);
             return error == LibSsl.VerifyOk ? 1 : 0;
         }
@@ -91,13 +98,5 @@ internal static unsafe class SslCallbacks
         *chosen = name;
         *chosenLength = (byte)length;
         return LibSsl.AlpnOk;
-    }
-
-    private static List<byte[]> ReadAfterLeaf(nint stack)
-    {
-        var all = new List<byte[]>();
-        for (int i = 1; stack != 0 && i < LibSsl.OPENSSL_sk_num(stack); i++)
-            all.Add(LibSsl.ToDer(LibSsl.OPENSSL_sk_value(stack, i)));
-        return all;
     }
 }

@@ -62,6 +62,8 @@ internal sealed unsafe class SslSession : IDisposable
         }
         LibSsl.SSL_set_bio(_ssl, _input, _output); // The SSL owns both from here.
         LibSsl.SSL_set_accept_state(_ssl);
+        if (context.Verifier is not null)
+            LibSsl.SSL_set_msg_callback(_ssl, &SslCallbacks.SeeMessage);
     }
 
     public X509Certificate2 OwnCertificate => _context.Identity.Certificate;
@@ -77,6 +79,9 @@ internal sealed unsafe class SslSession : IDisposable
 
     /// <summary>What a client offered that speaks neither HTTP/2 nor HTTP/1.1.</summary>
     public IReadOnlyList<string> RefusedProtocols { get; set; } = [];
+
+    /// <summary>The caller's <see cref="CertificateMessage"/>, until it is judged.</summary>
+    public byte[]? CallersMessage { get; set; }
 
     /// <summary>What broke inside a callback.</summary>
     public Exception? Failure { get; set; }
@@ -235,9 +240,12 @@ internal sealed unsafe class SslSession : IDisposable
     }
 
     /// <summary>Called back in the middle of <see cref="Advance"/>.</summary>
-    internal int JudgeCaller(byte[] der, IReadOnlyList<byte[]> others)
+    internal int JudgeCaller()
     {
-        Verdict verdict = _context.Verifier!.CheckCaller(der, others);
+        List<byte[]> shown = CertificateMessage.Read(CallersMessage, isTls13: Version >= (int)TlsVersion.Tls13);
+        CallersMessage = null;
+        LibSsl.SSL_set_msg_callback(_ssl, null); // It would be called for every record.
+        Verdict verdict = _context.Verifier!.CheckCaller(shown[0], shown[1..]);
         Caller = verdict.Accepted;
         Refusal = verdict.Refusal;
         return verdict.Refusal is { } refusal ? SslCallbacks.ErrorFor(refusal.Rule) : LibSsl.VerifyOk;

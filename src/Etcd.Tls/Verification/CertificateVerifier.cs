@@ -2,9 +2,6 @@ using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Checking;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Names;
 using Etcd.Tls.Material;
 
@@ -46,14 +43,15 @@ internal sealed class CertificateVerifier(
     /// <remarks>A certificate that has only expired keeps its open connections, as with Go's etcd.</remarks>
     public bool IsWithdrawn(X509Certificate2 accepted)
     {
-        VerifiedCertificate? last = _callers.Find(accepted.RawDataMemory.Span);
+        ReadOnlyMemory<byte> der = CertificateFields.Of(accepted)?.Der ?? accepted.RawDataMemory;
+        VerifiedCertificate? last = _callers.Find(der.Span);
         TlsRefusal? refusal = last is not null && last.Holds(authorities?.Current, clock.GetUtcNow().UtcDateTime)
             ? CheckRules(last, isCaller: true)
-            : CheckCaller(accepted.RawDataMemory.Span, FindIntermediates()).Refusal;
+            : CheckCaller(der.Span, FindIntermediates()).Refusal;
         return refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
 
         // The caller has sent them only in its handshake.
-        byte[][] FindIntermediates() => [.. last?.Chain.Skip(1).SkipLast(1).Select(static link => link.RawData) ?? []];
+        byte[][] FindIntermediates() => [.. last?.Chain.Skip(1).SkipLast(1).Select(static link => link.Der.ToArray()) ?? []];
     }
 
     private Verdict Check(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others, string usage, string? host)
@@ -69,9 +67,9 @@ internal sealed class CertificateVerifier(
                 return verdict;
             cache.Add(verified = verdict.Accepted);
         }
-        else if (host is { Length: > 0 } && ChainVerifier.HostProblem(verified.Certificate.RawDataMemory, host) is { } wrongHost)
+        else if (host is { Length: > 0 } && verified.Leaf.HostProblem(host) is { } wrongHost)
         {
-            return new Verdict(null, Explain(new CertificateRefusal(CertificateRule.HostName, wrongHost, verified.Certificate.RawDataMemory), verified.Certificate, usage, host));
+            return new Verdict(null, Explain(new CertificateRefusal(CertificateRule.HostName, wrongHost, verified.Leaf.Der), verified.Certificate, usage, host));
         }
         return CheckRules(verified, isCaller: host is null) is { } refusal ? new Verdict(null, refusal) : new Verdict(verified, null);
     }
@@ -80,33 +78,37 @@ internal sealed class CertificateVerifier(
     {
         var sent = new CertificatePool(others.Select(static each => (ReadOnlyMemory<byte>)each));
         bool isCaller = usage == ChainVerifier.ClientUsage;
-        if (isCaller && sent.Damage is { } damage)
-        {
-            return new Verdict(null, new TlsRefusal(
-                TlsRule.Certificate, $"tls: failed to parse client certificate: {damage}", "",
-                "a certificate that the caller sends after its own cannot be read: remove it from the caller's file, or issue it again"));
-        }
         ChainVerdict verdict = ChainVerifier.Verify(der.ToArray(), sent, trusted?.Pool ?? SystemAuthorities.Pool, usage, host, now);
+        if (verdict.Refusal is { Rule: CertificateRule.Sent } extra)
+        {
+            return Unreadable(
+                extra.Error, isCaller,
+                $"a certificate that the {(isCaller ? "caller" : "server")} sends after its own cannot be used: remove it from that side's "
+                + "file, or issue it again");
+        }
+        if (verdict.Refusal is { } refusal)
+        {
+            // The verdict stands. The framework's object is only for the log.
+            return CertificateFiles.TryLoad(der, out X509Certificate2? shown)
+                ? new Verdict(null, Explain(refusal, shown, usage, host))
+                : Unreadable(refusal.Error, isCaller);
+        }
+        IReadOnlyList<CertificateFields> chain = verdict.Links!;
+        // Compat: for a caller, Go looks up whatever it sends. The trusted CA does not count otherwise: it often has the same small
+        // serial number as the first certificate that it issued.
+        IEnumerable<BigInteger> serials = isCaller ? sent.Serials : chain.Skip(1).SkipLast(1).Select(static link => link.Serial);
         try
         {
-            X509Certificate2 leaf = CertificateReader.ReadDer(der);
-            if (verdict.Refusal is { } refusal)
-                return new Verdict(null, Explain(refusal, leaf, usage, host));
-            X509Certificate2[] chain = [leaf, .. verdict.Chain!.Skip(1).Select(static link => X509CertificateLoader.LoadCertificate(link.Span))];
-            DateTime validUntil = chain.Min(static certificate => certificate.NotAfter.ToUniversalTime());
-            // Compat: for a caller, Go looks up whatever it sends. The trusted CA does not count otherwise: it often has the same small
-            // serial number as the first certificate that it issued.
-            IEnumerable<BigInteger> serials = isCaller ? sent.Serials : chain.Skip(1).SkipLast(1).Select(RevocationList.SerialOf);
-            serials = serials.Prepend(RevocationList.SerialOf(leaf));
-            return new Verdict(new VerifiedCertificate(leaf, chain, trusted, validUntil, DigestOf(others), [.. serials]), null);
+            return new Verdict(new VerifiedCertificate(chain[0].Load(), chain, trusted, DigestOf(others), [chain[0].Serial, .. serials]), null);
         }
-        catch (PkiException)
+        catch (CryptographicException)
         {
-            string text = verdict.Refusal is { Rule: CertificateRule.Malformed } malformed ? malformed.Error : "x509: malformed certificate";
-            string whose = isCaller ? "failed to parse client certificate" : "failed to parse certificate from server";
-            return new Verdict(null, new TlsRefusal(TlsRule.Certificate, $"tls: {whose}: {text}", "", "issue the certificate again"));
+            return Unreadable(CertificateFiles.Malformed, isCaller);
         }
     }
+
+    private static Verdict Unreadable(string error, bool isCaller, string fix = "issue the certificate again") => new(null, new TlsRefusal(
+        TlsRule.Certificate, $"tls: failed to parse {(isCaller ? "client certificate" : "certificate from server")}: {error}", "", fix));
 
     private static byte[] DigestOf(IReadOnlyList<byte[]> sent)
     {
@@ -118,7 +120,8 @@ internal sealed class CertificateVerifier(
 
     private TlsRefusal Explain(CertificateRefusal refusal, X509Certificate2 leaf, string usage, string? host)
     {
-        bool isLeaf = refusal.Certificate.Span.SequenceEqual(leaf.RawDataMemory.Span);
+        // The framework may have written an unreadable certificate anew.
+        bool isLeaf = refusal.Rule == CertificateRule.Malformed || refusal.Certificate.Span.SequenceEqual(leaf.RawDataMemory.Span);
         string who = isLeaf ? "the certificate" : $"the CA certificate \"{NameOf(refusal.Certificate)}\"";
         (TlsRule rule, string flag, string fix) = refusal.Rule switch
         {
@@ -147,15 +150,15 @@ internal sealed class CertificateVerifier(
     private static string DescribeUsage(ReadOnlyMemory<byte> misused, string who, string usage)
     {
         (string word, string cfsslWord) = usage == ChainVerifier.ClientUsage ? ("clientAuth", "client auth") : ("serverAuth", "server auth");
-        return $"{who} is for {KeyUsages.Describe(X509CertificateLoader.LoadCertificate(misused.Span))} only: issue it with extendedKeyUsage = {word} (cfssl: a profile with the usage \"{cfsslWord}\")";
+        return $"{who} is for {KeyUsages.Describe(CertificateFields.Read(misused))} only: issue it with extendedKeyUsage = {word} (cfssl: a profile with the usage \"{cfsslWord}\")";
     }
 
-    private static SubjectName NameOf(ReadOnlyMemory<byte> certificate) => SubjectName.FromDer(X509CertificateLoader.LoadCertificate(certificate.Span).SubjectName);
+    private static SubjectName NameOf(ReadOnlyMemory<byte> certificate) => SubjectName.FromDer(CertificateFields.Read(certificate).Subject);
 
     /// <summary>Why a certificate that has passed a handshake would not pass one any more; null if nothing has ended it.</summary>
-    public string? WhyEnded(X509Certificate2 leaf) => leaf.NotAfter.ToUniversalTime() < clock.GetUtcNow().UtcDateTime
-        ? $"it expired at {leaf.NotAfter.ToUniversalTime():u}"
-        : revoked?.Current.Failure?.Message ?? revoked?.Current.Problem(RevocationList.SerialOf(leaf)) ?? Registry?.WhyRejected(leaf);
+    public string? WhyEnded(X509Certificate2 leaf) => CertificateFields.Of(leaf) is not { } fields ? CertificateFiles.Malformed
+        : fields.NotAfter < clock.GetUtcNow().UtcDateTime ? $"it expired at {fields.NotAfter:u}"
+        : revoked?.Current.Failure?.Message ?? revoked?.Current.Problem(fields.Serial) ?? Registry?.WhyRejected(leaf);
 
     /// <summary>What may change without the chain changing: the revocation list, and which of the verified callers may connect.</summary>
     private TlsRefusal? CheckRules(VerifiedCertificate verified, bool isCaller)
@@ -166,7 +169,7 @@ internal sealed class CertificateVerifier(
             return new TlsRefusal(TlsRule.Certificate, unreadable.Message, settings.CrlFlag, unreadable.Fix, leaf);
         if (list?.Problem(verified.Serials) is { } isRevoked)
         {
-            string fix = list.Problem(RevocationList.SerialOf(leaf)) is null
+            string fix = list.Problem(verified.Leaf.Serial) is null
                 ? "a CA certificate in the other side's file has this serial: replace it, or remove it from that file if it is the root"
                 : "its CA has withdrawn this certificate: the other side needs a new one. "
                     + "Take the serial off the list only if it is there by mistake";
@@ -174,9 +177,9 @@ internal sealed class CertificateVerifier(
         }
         if (isCaller && Registry?.WhyRejected(leaf) is { } removed)
             return new TlsRefusal(TlsRule.Revoked, "tls: the certificate is revoked", "--ca-dir", removed, leaf);
-        if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(CertificateNames.Of(leaf).CommonName))
+        if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(verified.Leaf.Names.CommonName))
             return NotAllowed("cert-allowed-cn", settings.AllowedCommonNames, leaf);
-        if (settings.AllowedHostnames.Count > 0 && !settings.AllowedHostnames.Any(host => HostMatch.Covers(AlternativeNames.Of(leaf), host)))
+        if (settings.AllowedHostnames.Count > 0 && !settings.AllowedHostnames.Any(host => verified.Leaf.HostProblem(host) is null))
             return NotAllowed(settings.Side == TlsSide.Peer ? "cert-allowed-hostname" : "client-cert-allowed-hostname", settings.AllowedHostnames, leaf);
         return null;
     }

@@ -15,6 +15,8 @@ internal sealed class RemoteAddressCheck(INameLookup lookup, ListenerKind kind =
     /// <summary>Null if it may connect.</summary>
     public async ValueTask<TlsRefusal?> CheckAsync(X509Certificate2 certificate, IPAddress remote, CancellationToken cancellationToken)
     {
+        if (CertificateFields.Of(certificate) is not { } fields)
+            return new TlsRefusal(TlsRule.Certificate, CertificateFiles.Malformed, "", "issue the certificate again");
         AlternativeNames names = AlternativeNames.Of(certificate);
         IPAddress address = remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote;
         if (names.Addresses.Count == 0 && names.Dns.Count == 0)
@@ -22,7 +24,7 @@ internal sealed class RemoteAddressCheck(INameLookup lookup, ListenerKind kind =
         if (names.Addresses.Contains(address))
             return null;
         if (names.Dns.Count == 0)
-            return Refuse(ChainVerifier.HostProblem(certificate.RawDataMemory, address.ToString()) ?? "", certificate, address);
+            return Refuse(fields.HostProblem(address.ToString()) ?? "", certificate, address);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(s_patience);
         if (await HasReverseNameAsync(address, names.Dns, patience.Token))

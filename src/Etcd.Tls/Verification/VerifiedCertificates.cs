@@ -26,12 +26,12 @@ internal sealed class VerifiedCertificates
     {
         UInt128 key = KeyOf(der);
         lock (_lock)
-            return _entries.GetValueOrDefault(key) is { } entry && entry.Certificate.RawDataMemory.Span.SequenceEqual(der) ? entry : null;
+            return _entries.GetValueOrDefault(key) is { } entry && entry.Leaf.Der.Span.SequenceEqual(der) ? entry : null;
     }
 
     public void Add(VerifiedCertificate verified)
     {
-        UInt128 key = KeyOf(verified.Certificate.RawDataMemory.Span);
+        UInt128 key = KeyOf(verified.Leaf.Der.Span);
         lock (_lock)
         {
             if (_entries.Count >= Capacity)

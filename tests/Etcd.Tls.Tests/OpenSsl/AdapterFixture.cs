@@ -35,7 +35,7 @@ internal sealed class AdapterFixture : IDisposable
         var cert = new NamedFile(server.Cert, "--cert-file");
         var identity = new WatchedFiles<KeyPair>(
             "certificate", [server.Cert, server.Key], new IdentityReader(cert, new NamedFile(server.Key, "--key-file"), OwnUse.Serve, TimeProvider.System).Read, Logger.None);
-        var authorities = new WatchedFiles<AuthorityBundle>("CA bundle", [_pki.CaFile], () => AuthorityBundle.Read(new NamedFile(_pki.CaFile, "")), Logger.None);
+        var authorities = new WatchedFiles<AuthorityBundle>("CA bundle", [_pki.CaFile], () => AuthorityBundle.Read(new NamedFile(_pki.CaFile, ""), Logger.None), Logger.None);
         var verifier = new CertificateVerifier(Settings, authorities, revoked: null, TimeProvider.System);
         Contexts = new ServerContexts(identity, authorities, verifier, CipherSuiteNames.Default, TlsVersions.Parse("", ""), "--cert-file", Logger.None, TimeProvider.System);
         Handshake = new OpenSslHandshake(Contexts, Settings);

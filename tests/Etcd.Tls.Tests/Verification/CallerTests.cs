@@ -60,8 +60,8 @@ public sealed class CallerTests
     public void Verify_UriAmongTheNames_IsReadAsByGo(string uri, string? error) => Expect(error, new Traits { Hosts = [uri] });
 
     [Theory]
-    [InlineData("1.3.6.1.5.5.7.1.1", "160161", "malformed extension")] // Authority information as text.
-    [InlineData("2.5.29.31", "30063004A002A100", "malformed extension")] // A distribution point with a relative name.
+    [InlineData("1.3.6.1.5.5.7.1.1", "160161", "invalid authority info access")] // Authority information as text.
+    [InlineData("2.5.29.31", "30063004A002A100", "invalid CRL distribution point")] // A distribution point with a relative name.
     [InlineData("2.5.29.30", "300EA00C300A87087F000001FF0000FF", "invalid NameConstraints")] // The mask 255.0.0.255.
     [InlineData("2.5.29.30", "3008A006300481024061", "invalid NameConstraints")] // The mailbox "@a".
     [InlineData("2.5.29.30", "300DA10B30098607312E322E332E34", "invalid NameConstraints")] // The URI "1.2.3.4".

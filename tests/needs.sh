@@ -26,6 +26,7 @@ ensure_peer() {
     glibc-2.28) ensure_from_conda "$1" 2.28 "$(uname -m)-conda-linux-gnu/sysroot" "sysroot_linux-$(uname -m | sed s/x86_//)" ;;
     trixie-consumers) ensure_from_debian trixie "$1" patroni python3-etcd3gw vip-manager2 ;;
     coredns) ensure_from_conda "$1" 1.8.4 coredns ;;
+    go) ensure_from_conda "$1" 1.26.3 go go-nocgo ;;
     helm-3) ensure_from_conda "$1" 3.19.0 helm kubernetes-helm ;;
     kubernetes-client) ensure_from_conda "$1" 1.34.3 kubectl ;;
     kubernetes-helm) ensure_from_conda "$1" 4.2.0 helm ;;

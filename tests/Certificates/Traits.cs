@@ -2,4 +2,4 @@
 [assembly: SystemTest]
 [assembly: Trait("Network", "Private")]
 [assembly: Trait("Minutes", "2")]
-[assembly: Trait("Needs", "ip:iproute2 unshare:util-linux etcd:etcd-server etcdctl:etcd-client @etcd-3.5")]
+[assembly: Trait("Needs", "ip:iproute2 unshare:util-linux etcd:etcd-server etcdctl:etcd-client @etcd-3.5 @go")]

@@ -21,6 +21,19 @@ internal enum IssuerHint
     All,
 }
 
+/// <summary>What <see cref="Blueprint.Edit"/> is given.</summary>
+internal enum Part
+{
+    /// <summary>The signature's algorithm, in both of its places.</summary>
+    Algorithm,
+
+    /// <summary>What is then signed.</summary>
+    Signed,
+
+    /// <summary>The whole certificate, after it was signed.</summary>
+    Envelope,
+}
+
 /// <summary>Everything that a certificate says (RFC 5280 §4.1).</summary>
 /// <param name="Label">What reports call it.</param>
 /// <param name="Unit">The first attribute of the subject, which keeps set-ups apart that share a CA file. Null leaves it out.</param>
@@ -66,6 +79,11 @@ internal sealed record Blueprint(string Label, string? Unit, byte[] Serial)
 
     public ImmutableList<Extension> Extensions { get; init; } = [];
 
+    /// <summary>Writes the extensions also in version 1 or 2, which have none.</summary>
+    public bool KeepsExtensions { get; init; }
+
+    public Func<Part, byte[], byte[]> Edit { get; init; } = static (_, der) => der;
+
     public Key Key => Key.Of(KeyKind, KeyOwner);
 
     public byte[] Subject => Sequence([Unit is null ? [] : Name(Attribute("2.5.4.11", UnitType, Unit)), .. Names]);
@@ -96,11 +114,12 @@ internal sealed record Blueprint(string Label, string? Unit, byte[] Serial)
         Subject,
         Key.Public(KeyForm),
         HasUniqueIds && Version > 1 ? [.. Value(0x81, [0, 1]), .. Value(0x82, [0, 2])] : [],
-        Version < 3 ? [] : Tagged(3, Sequence(KeyIds(issuer).Concat(Extensions).Select(Encode))))));
+        Version < 3 && !KeepsExtensions ? [] : Tagged(3, Sequence(KeyIds(issuer).Concat(Extensions).Select(Encode)))),
+        issuer.KeyForm));
 
     /// <summary>Signs a certificate or a revocation list.</summary>
     /// <param name="contents">Gets the identifier of the algorithm.</param>
-    public byte[] Sign(Key key, Func<byte[], byte[]> contents)
+    public byte[] Sign(Key key, Func<byte[], byte[]> contents, KeyForm signerForm = KeyForm.Usual)
     {
         string hash = Hash == "MD5" && !key.IsRsa ? "SHA1" : Hash;
         int? salt = key.Kind switch
@@ -110,10 +129,12 @@ internal sealed record Blueprint(string Label, string? Unit, byte[] Serial)
             _ => null,
         };
         hash = key.Kind == KeyKind.Rsa512 || (salt is not null && hash is not ("SHA384" or "SHA512")) ? "SHA256" : hash;
-        byte[] algorithm = Algorithm(key, hash, salt), signed = contents(algorithm);
+        byte[] algorithm = Edit(Part.Algorithm, Algorithm(key, hash, salt)), signed = Edit(Part.Signed, contents(algorithm));
         byte[] signature = OpenSsl.Sign(key.Handle, key.IsRsa || key.IsEc ? hash : null, salt, signed);
+        if (key.IsRsa && signerForm == KeyForm.ExponentOne)
+            signature = key.ToPaddedDigest(signature);
         signature[^2] ^= IsSignatureDamaged ? (byte)1 : (byte)0;
-        return Sequence(signed, algorithm, Bits(signature));
+        return Edit(Part.Envelope, Sequence(signed, algorithm, Bits(signature)));
     }
 
     public static byte[] Encode(Extension extension) =>

@@ -76,6 +76,8 @@ internal static class CertificateVariations
         yield return a.Odd("a compressed point", static b => b with { KeyForm = KeyForm.Compressed });
         yield return a.Odd("an explicit curve", static b => b with { KeyForm = KeyForm.ExplicitCurve });
         yield return a.Odd("RSA without NULL", static b => b with { KeyKind = KeyKind.Rsa2048, KeyForm = KeyForm.NoParameters });
+        if (a.Certificate != "leaf")
+            yield return a.Odd("RSA with the exponent 1", static b => b with { KeyKind = KeyKind.Rsa2048, KeyForm = KeyForm.ExponentOne });
     }
 
     private static Variation[] Signatures(Aspect a) =>
@@ -91,7 +93,21 @@ internal static class CertificateVariations
         ByRsa(a.Harmful("PSS with a long salt", static b => b with { Salt = 94 })),
         a.Usual("NULL added or left out", static b => b with { SwapsNull = true }),
         a.Harmful("damaged", static b => b with { IsSignatureDamaged = true }),
+        ByRsa(a.Odd("a digest as its algorithm", static b => b with
+        {
+            Edit = static (part, der) => part == Part.Algorithm ? Sequence(Oid("2.16.840.1.101.3.4.2.1"), Null) : der,
+        })),
+        a.Odd("an unused bit", static b => b with { Edit = static (part, der) => part == Part.Envelope ? WithUnusedBit(der) : der }),
     ];
+
+    private static byte[] WithUnusedBit(byte[] der)
+    {
+        Element certificate = Element.Parse(der)!;
+        byte[] signature = certificate.Children[2].Write();
+        (signature[signature[1] < 0x80 ? 2 : 2 + (signature[1] & 0x7F)], signature[^1]) = (1, (byte)(signature[^1] & 0xFE));
+        certificate.Children[2].Writer = (_, _) => signature;
+        return certificate.Write();
+    }
 
     /// <summary>Gives an RSA key to each CA whose key no variation has chosen.</summary>
     private static Variation ByRsa(Variation variation) => variation with
@@ -135,6 +151,8 @@ internal static class CertificateVariations
     [
         a.Usual("1", static b => b with { Version = 1 }),
         a.Harmful("2", static b => b with { Version = 2, HasUniqueIds = true }),
+        a.Usual("1 with extensions", static b => b with { Version = 1, KeepsExtensions = true }),
+        a.Usual("2 with extensions", static b => b with { Version = 2, KeepsExtensions = true }),
         a.Usual("3 with unique identifiers", static b => b with { HasUniqueIds = true }),
     ];
 }

@@ -143,6 +143,9 @@ internal static class ExtensionVariations
         a.Odd("an address as a URI", static b => b.Constrained([], [Link("10.0.0.1")])),
         a.Odd("a mask with gaps", static b => b.Constrained([Address("127.0.0.1", "255.0.0.255")], [])),
         a.Odd("empty", static b => b.Constrained([], [])),
+        a.Odd("in the wrong order", static b =>
+            b.With("2.5.29.30", Sequence(Tagged(1, Sequence(Dns("a.example"))), Tagged(0, Sequence(Dns("b.example")))), true)),
+        a.Usual("the network and IPv6", static b => b.Constrained([Address("127.0.0.0", "255.0.0.0"), Address("::", "::")], [])),
     ];
 
     private static Variation[] KeyIds(Aspect a) =>
@@ -180,6 +183,10 @@ internal static class ExtensionVariations
         a.Usual("Netscape's type", static b =>
             b.With("2.16.840.1.113730.1.1", Bits([0x20], 5)).With("2.16.840.1.113730.1.13", Text(Ia5, "a"))),
         a.Usual("where the issuer is", static b => b.With("1.3.6.1.5.5.7.1.1", Access)),
+        a.Usual("where the issuer is, with an umlaut", static b =>
+            b.With("1.3.6.1.5.5.7.1.1", Sequence(Sequence(Oid("1.3.6.1.5.5.7.48.2"), Link("http://127.0.0.1:1/Müller"))))),
+        a.Usual("where OCSP is, with an umlaut", static b =>
+            b.With("1.3.6.1.5.5.7.1.1", Sequence(Sequence(Oid("1.3.6.1.5.5.7.48.1"), Link("http://127.0.0.1:1/Müller"))))),
         a.Odd("where the issuer is, critical", static b => b.With("1.3.6.1.5.5.7.1.1", Access, isCritical: true)),
         a.Odd("where the issuer is, as text", static b => b.With("1.3.6.1.5.5.7.1.1", Text(Ia5, "http://127.0.0.1:1/ca"))),
         a.Usual("where the list is", static b =>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Numerics;
 using System.Security.Cryptography;
 using Certificates.Probing;
 using static Certificates.Generating.Der;
@@ -103,10 +104,20 @@ internal sealed class Key
     public byte[] PublicBits(KeyForm form = KeyForm.Usual)
     {
         if (IsRsa)
-            return Sequence(Unsigned(_rsa.Modulus!), Unsigned(_rsa.Exponent!));
+            return Sequence(Unsigned(_rsa.Modulus!), Unsigned(form == KeyForm.ExponentOne ? [1] : _rsa.Exponent!));
         if (!IsEc)
             return OpenSsl.RawPublicKey(Handle);
         return form == KeyForm.Compressed ? [(byte)(2 + (_ec.Q.Y![^1] & 1)), .. _ec.Q.X!] : [4, .. _ec.Q.X!, .. _ec.Q.Y!];
+    }
+
+    /// <summary>Turns an RSA signature into the one that is right for the exponent 1.</summary>
+    public byte[] ToPaddedDigest(byte[] signature)
+    {
+        byte[] digest = BigInteger.ModPow(Number(signature), Number(_rsa.Exponent!), Number(_rsa.Modulus!))
+            .ToByteArray(isUnsigned: true, isBigEndian: true);
+        return [.. new byte[signature.Length - digest.Length], .. digest];
+
+        static BigInteger Number(byte[] bytes) => new(bytes, isUnsigned: true, isBigEndian: true);
     }
 
     private byte[] Algorithm(KeyForm form) => IsEc
@@ -134,4 +145,5 @@ internal enum KeyForm
     Compressed,
     ExplicitCurve,
     Padded,
+    ExponentOne,
 }

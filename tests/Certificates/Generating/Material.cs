@@ -5,6 +5,8 @@ internal sealed record FileSet(byte[] Cert, byte[] Key, byte[] Ca, byte[] Crl);
 /// <summary>The certificates and files of one set-up.</summary>
 internal sealed class Material
 {
+    private readonly Lazy<FileSet> _forUs, _forGo;
+
     public Material(Plan plan)
     {
         Plan = plan;
@@ -14,7 +16,8 @@ internal sealed class Material
             Sent.Insert(0, Issuer = authority.SignedBy(Issuer.Blueprint));
         Sent.Insert(0, plan.Leaf.SignedBy(Issuer.Blueprint));
         plan.Steps.ForEach(step => step(this));
-        (FilesForUs, FilesForGo) = (Write(isForGo: false), Write(isForGo: true));
+        _forUs = new(() => Write(isForGo: false));
+        _forGo = new(() => Write(isForGo: true));
     }
 
     public Plan Plan { get; }
@@ -34,10 +37,10 @@ internal sealed class Material
 
     public Key Key => Plan.Leaf.Key;
 
-    public FileSet FilesForUs { get; }
+    public FileSet FilesForUs => _forUs.Value;
 
     /// <summary>They differ from ours only by <see cref="PemFile.IsOnlyForUs"/>.</summary>
-    public FileSet FilesForGo { get; }
+    public FileSet FilesForGo => _forGo.Value;
 
     /// <summary>Names the certificates that a program has sent. Null if the first is not of this set-up.</summary>
     public string? Describe(IEnumerable<byte[]> chain)

@@ -28,6 +28,14 @@ internal static unsafe partial class OpenSsl
         }
     }
 
+    public static bool Reads(byte[] der)
+    {
+        nint certificate = ReadCertificate(der);
+        X509_free(certificate);
+        ERR_clear_error(); // .NET reads the same queue.
+        return certificate != 0;
+    }
+
     public static byte[] WriteCertificate(nint certificate) => Write(certificate, &i2d_X509);
 
     public static RSAParameters NewRsaKey(int bits)

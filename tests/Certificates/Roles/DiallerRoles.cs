@@ -63,7 +63,7 @@ internal sealed record EtcdctlV2Role() : DiallerRole("etcdctl v2", 50)
             "--no-sync",
             "--timeout=3m", "--total-timeout=3m", "ls",
         ],
-        api: "2");
+        variables: [("ETCDCTL_API", "2")]);
 }
 
 internal sealed record GrpcProxyDiallerRole() : DiallerRole("gRPC proxy dialler", 50)
@@ -87,4 +87,34 @@ internal sealed record V2ProxyDiallerRole() : DiallerRole("v2 proxy dialler", 50
     protected override void Start(Stage stage, Plan plan) => stage.Start("etcd", [
         .. stage.MemberFlags, "--proxy=on", $"--initial-cluster=b={UrlOfProbe(stage, plan)}", "--proxy-dial-timeout=180000",
         $"--peer-cert-file={stage.Cert}", $"--peer-key-file={stage.Key}", $"--peer-trusted-ca-file={stage.Ca}"]);
+}
+
+/// <summary>The client of an S3 bucket. Go's etcd has none, so its <c>etcdctl</c> judges the same server.</summary>
+internal sealed record BucketRole() : DiallerRole("bucket", 25)
+{
+    /// <summary>The client has no certificate, and skips what it cannot read in its CA file.</summary>
+    public override SetUp Adapt(SetUp setUp) => base.Adapt(setUp).Without(one =>
+        one.Group.Contains(" file ", StringComparison.Ordinal) || one.SpoilsServer || (one.SpoilsCertificate && setUp.Has("trust: ")));
+
+    protected override void Start(Stage stage, Plan plan)
+    {
+        string url = UrlOfProbe(stage, plan);
+        if (stage.Maker.Release is not null)
+        {
+            stage.Start("etcdctl", [$"--endpoints={url}", $"--cacert={stage.Ca}", "--dial-timeout=3m", "--command-timeout=3m", "get", "a"]);
+            return;
+        }
+        stage.Start("etcdutl", ["archive", "list", "s3://bucket/etcd"], variables:
+        [
+            ("AWS_ENDPOINT_URL", url), ("AWS_CA_BUNDLE", stage.Ca), ("AWS_REGION", "us-east-1"), ("AWS_ACCESS_KEY_ID", "id"),
+            ("AWS_SECRET_ACCESS_KEY", "made-up"), ("AWS_EC2_METADATA_DISABLED", "true"),
+        ]);
+    }
+
+    protected override Verdict Judge(Stage stage, Material material)
+    {
+        using Socket? caller = stage.Accept();
+        using TlsProbe? probe = caller is null ? null : TlsProbe.Serve(caller, material);
+        return probe?.Read(1) is not null ? new Verdict("connects", true) : new Verdict("does not connect", false);
+    }
 }

@@ -19,7 +19,7 @@ internal abstract record Role(string Name, int Stride)
         new ClientRole(), new PeerListenerRole(), new GrpcProxyListenerRole(), new V2ProxyListenerRole(), new ReloadRole(),
         new PeerDiallerRole(),
         new ProxyMetricsRole(), new StartRole(), new EtcdctlRole(), new EtcdctlV2Role(), new GrpcProxyDiallerRole(),
-        new V2ProxyDiallerRole(),
+        new V2ProxyDiallerRole(), new BucketRole(),
     ];
 
     /// <summary>The certificate of a program whose own certificate is not under test.</summary>

@@ -75,7 +75,8 @@ internal sealed class Stage(Maker maker) : IDisposable
 
     /// <param name="arguments">Of two with the same flag, only the last is passed.</param>
     /// <param name="by">Null for the maker of this stage.</param>
-    public ServerProcess Start(string program, IEnumerable<string> arguments, Maker? by = null, string? api = null)
+    public ServerProcess Start(
+        string program, IEnumerable<string> arguments, Maker? by = null, params ReadOnlySpan<(string Name, string Value)> variables)
     {
         ProcessStartInfo start = OurProgram.StartInfo(
             (by ?? maker).Program(program), arguments.GroupBy(static one =>
@@ -83,8 +84,8 @@ internal sealed class Stage(Maker maker) : IDisposable
         start.WorkingDirectory = _folder.Path;
         start.Environment["GODEBUG"] = Maker.GoDefaults;
         start.Environment["DOTNET_TieredPGO"] = "0";
-        if (api is not null)
-            start.Environment["ETCDCTL_API"] = api;
+        foreach ((string name, string value) in variables)
+            start.Environment[name] = value;
         foreach (string proxy in start.Environment.Keys.Where(static key => key.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase))
             .ToArray())
             start.Environment.Remove(proxy);

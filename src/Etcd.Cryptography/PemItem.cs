@@ -72,7 +72,8 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
             for (int number = 1; !skipped.IsEmpty; number++)
             {
                 ReadOnlySpan<char> line = TakeLine(ref skipped).TrimStart();
-                if (!line.StartsWith('#') && (line.Contains("--BEGIN", StringComparison.Ordinal) || line.Contains("--END", StringComparison.Ordinal)))
+                if (!line.StartsWith('#')
+                    && (line.Contains("--BEGIN", StringComparison.Ordinal) || line.Contains("--END", StringComparison.Ordinal)))
                     return $"has a broken PEM block at line {text[..start].Count('\n') + number}";
             }
             rest = hasBlock ? after : [];

@@ -75,7 +75,8 @@ public sealed class CertificateTests
             return given == "each" ? SetUp.Catalog.Select(static one => SetUp.Parse(one.Name)) : given.Split('|').Select(SetUp.Parse);
         int[] seeds = [.. Seeds("SEEDS", Tier.IsLong ? "1-2000" : "1-200")];
         // Roles with the same stride take different seeds.
-        IEnumerable<SetUp> drawn = seeds.Where(seed => seeds.Length == 1 || (seed + role.Name.Length) % role.Stride == 0).Select(SetUp.FromSeed);
+        IEnumerable<SetUp> drawn = seeds.Where(seed =>
+            seeds.Length == 1 || (seed + role.Name.Length) % role.Stride == 0).Select(SetUp.FromSeed);
         string[] named = role switch
         {
             ListenerRole => s_onceAdmitted,

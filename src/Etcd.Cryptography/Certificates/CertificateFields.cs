@@ -92,7 +92,8 @@ public sealed class CertificateFields
         s_known.GetValue(certificate, static unread => TryRead(unread.RawData));
 
     /// <summary>Makes the framework's object that carries these fields.</summary>
-    /// <exception cref="System.Security.Cryptography.CryptographicException">The system's library does not take the certificate.</exception>
+    /// <exception cref="System.Security.Cryptography.CryptographicException">The system's library does not take the certificate.
+    /// </exception>
     public X509Certificate2 Load()
     {
         X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(Der.Span);

@@ -145,7 +145,8 @@ public sealed class ChainVerifier
             if (++_signatureChecks > MostSignatureChecks)
             {
                 problem = new RefusedCertificateException(
-                    CertificateRule.UnknownAuthority, "x509: signature check attempts limit reached while verifying certificate chain", last);
+                    CertificateRule.UnknownAuthority, "x509: signature check attempts limit reached while verifying certificate chain",
+                    last);
                 break;
             }
             if (IsInPath(issuer, path))

@@ -162,7 +162,8 @@ internal struct DerReader(ReadOnlyMemory<byte> bytes, string problem)
     public DateTime ReadTime()
     {
         ReadOnlySpan<byte> value = ReadAny(out byte tag).Span;
-        Require((tag, value.Length) is (UtcTime, 13) or (GeneralizedTime, 15) && !value[..^1].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
+        Require((tag, value.Length) is (UtcTime, 13) or (GeneralizedTime, 15)
+            && !value[..^1].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
         string century = tag == GeneralizedTime ? "" : value[0] < '5' ? "20" : "19";
         Require(DateTime.TryParseExact(
             century + Encoding.Latin1.GetString(value), "yyyyMMddHHmmss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.None,

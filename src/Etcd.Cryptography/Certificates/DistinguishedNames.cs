@@ -86,7 +86,8 @@ public static class DistinguishedNames
         : Read(certificate.Subject).FirstOrDefault(static part => part.Type == Organization).Text is [_, ..] organization ? organization
         : string.Create(null, $"serial:{certificate.Serial}");
 
-    private static string CommonNameIn(IReadOnlyList<NamePart> parts) => parts.LastOrDefault(static part => part.Type == CommonName).Text ?? "";
+    private static string CommonNameIn(IReadOnlyList<NamePart> parts) =>
+        parts.LastOrDefault(static part => part.Type == CommonName).Text ?? "";
 
     private static NamePart Decode(string type, UniversalTagNumber tag, ReadOnlySpan<byte> value) =>
         tag switch

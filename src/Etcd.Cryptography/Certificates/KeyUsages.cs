@@ -10,10 +10,12 @@ public static class KeyUsages
     internal const string Any = "2.5.29.37.0";
 
     /// <summary>For advice on a certificate of our own. One that the verifier cannot read has a worse fault, which is reported.</summary>
-    public static bool Allow(X509Certificate2 certificate, string usage) => CertificateFields.Of(certificate)?.Extensions.Allows(usage) ?? true;
+    public static bool Allow(X509Certificate2 certificate, string usage) =>
+        CertificateFields.Of(certificate)?.Extensions.Allows(usage) ?? true;
 
     /// <inheritdoc cref="Describe(CertificateFields)"/>
-    public static string Describe(X509Certificate2 certificate) => CertificateFields.Of(certificate) is { } fields ? Describe(fields) : "unknown";
+    public static string Describe(X509Certificate2 certificate) =>
+        CertificateFields.Of(certificate) is { } fields ? Describe(fields) : "unknown";
 
     /// <summary>In the words of an openssl configuration.</summary>
     public static string Describe(CertificateFields certificate) =>

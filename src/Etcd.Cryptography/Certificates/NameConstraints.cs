@@ -121,7 +121,8 @@ public sealed class NameConstraints
         string[] parts = hostAndPort.Split(':');
         if (hostAndPort[0] == '[' || HostNames.TryParseAddress(parts[0], out _))
             return $"URI with IP ({GoQuote.Of(name.Text)}) cannot be matched against constraints";
-        return NameSyntax.IsDomain(parts[0]) && (parts.Length == 1 || (parts.Length == 2 && !parts[0].Contains(']', StringComparison.Ordinal)))
+        return NameSyntax.IsDomain(parts[0])
+            && (parts.Length == 1 || (parts.Length == 2 && !parts[0].Contains(']', StringComparison.Ordinal)))
             ? TextProblem("URI", name, localPart: null, parts[0])
             : $"cannot parse URI host {GoQuote.Of(hostAndPort)}";
     }
@@ -129,7 +130,8 @@ public sealed class NameConstraints
     private string? TextProblem(string word, AlternativeName name, string? localPart, string domain) => Verdict(
         word, name.Text,
         _excluded.Find(one => one.Kind == name.Kind && (one.Covers(localPart, domain) || one.MayBeMeantBy(domain)))?.Text,
-        !_permitted.Exists(one => one.Kind == name.Kind) || _permitted.Exists(one => one.Kind == name.Kind && one.Covers(localPart, domain)));
+        !_permitted.Exists(one => one.Kind == name.Kind)
+            || _permitted.Exists(one => one.Kind == name.Kind && one.Covers(localPart, domain)));
 
     private static string? Verdict(string word, string name, string? excludedBy, bool isPermitted) =>
         excludedBy is not null ? $"{word} {GoQuote.Of(name)} is excluded by constraint {GoQuote.Of(excludedBy)}"
@@ -154,7 +156,8 @@ public sealed class NameConstraints
 
         /// <summary>A wildcard stands for any first label, so it may stand for that of this domain.</summary>
         public bool MayBeMeantBy(string domain) => _mailbox is null && domain.StartsWith('*')
-            && domain.IndexOf('.', StringComparison.Ordinal) is >= 0 and var wanted && Text.IndexOf('.', StringComparison.Ordinal) is >= 0 and var own
+            && domain.IndexOf('.', StringComparison.Ordinal) is >= 0 and var wanted
+            && Text.IndexOf('.', StringComparison.Ordinal) is >= 0 and var own
             && Ascii.EqualsIgnoreCase(domain.AsSpan(wanted), Text.AsSpan(own));
     }
 }

@@ -29,14 +29,17 @@ internal static class NameSyntax
             bool isEscaped = text[at] == '\\';
             if (isEscaped && ++at == text.Length)
                 return null;
-            if (isQuoted ? text[at] is '\0' or '\n' or '\r' || (text[at] == '\t' && !isEscaped) : !isEscaped && !s_localPart.Contains(text[at]))
+            if (isQuoted
+                ? text[at] is '\0' or '\n' or '\r' || (text[at] == '\t' && !isEscaped)
+                : !isEscaped && !s_localPart.Contains(text[at]))
                 return null;
             local.Append(text[at]);
         }
         string localPart = local.ToString();
         if (!isQuoted && localPart.Split('.').Contains("", StringComparer.Ordinal))
             return null;
-        return text[Math.Min(at + (isQuoted ? 1 : 0), text.Length)..] is ['@', .. var domain] && IsDomain(domain) ? (localPart, domain) : null;
+        return text[Math.Min(at + (isQuoted ? 1 : 0), text.Length)..] is ['@', .. var domain] && IsDomain(domain)
+            ? (localPart, domain) : null;
     }
 
     /// <summary>Finds the host of a URI or a relative reference (RFC 3986 §4.1). The framework's parser repairs what Go rejects.</summary>

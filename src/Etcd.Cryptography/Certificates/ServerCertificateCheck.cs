@@ -42,7 +42,8 @@ public static class ServerCertificateCheck
     /// <param name="chain">As the framework hands it to the callback.</param>
     /// <returns>Go's text, or null if the certificate is accepted.</returns>
     public static string? Problem(
-        X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host, bool acceptsCommonName = false) => certificate is null
+        X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host, bool acceptsCommonName = false) =>
+        certificate is null
         ? "x509: the server shows no certificate"
         : ChainVerifier.Verify(
             certificate.GetRawCertData(), new CertificatePool(chain?.ChainPolicy.ExtraStore ?? []), trusted ?? SystemAuthorities.Pool,

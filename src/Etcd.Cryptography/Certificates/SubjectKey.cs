@@ -129,7 +129,8 @@ internal sealed class SubjectKey
     /// <summary>A key store would check the same, but takes a hundred times as long to load a key.</summary>
     private void CheckPoint()
     {
-        if (!s_curves.TryGetValue(new DerReader(_parameters, "invalid ECDSA parameters").ReadOid(), out (BigInteger Prime, BigInteger B) curve))
+        if (!s_curves.TryGetValue(
+            new DerReader(_parameters, "invalid ECDSA parameters").ReadOid(), out (BigInteger Prime, BigInteger B) curve))
             throw RefusedCertificateException.Malformed("unsupported elliptic curve");
         ReadOnlySpan<byte> point = _bits.Span;
         if (point is [2 or 3, ..])

@@ -87,7 +87,8 @@ internal sealed class SslStreamHandshake(
             Input = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
             Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true));
             Features = new TlsFeatures(
-                stream.SslProtocol, stream.NegotiatedCipherSuite, stream.NegotiatedApplicationProtocol.Protocol, stream.TargetHostName, caller);
+                stream.SslProtocol, stream.NegotiatedCipherSuite, stream.NegotiatedApplicationProtocol.Protocol, stream.TargetHostName,
+                caller);
         }
 
         public PipeReader Input { get; }

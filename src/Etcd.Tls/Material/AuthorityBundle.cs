@@ -60,6 +60,7 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
             return file.Refuse(Skipped, $"{joined}: {PemItem.JoinedFix}");
         if (PemItem.DescribeBroken(text) is { } broken)
             return file.Refuse(Skipped, $"{broken}: {PemItem.BrokenFix}");
-        return pool.Damage is { } damage ? file.Refuse(damage, "has a CA that Go's etcd cannot read either: issue it again, or remove it") : null;
+        return pool.Damage is { } damage
+            ? file.Refuse(damage, "has a CA that Go's etcd cannot read either: issue it again, or remove it") : null;
     }
 }

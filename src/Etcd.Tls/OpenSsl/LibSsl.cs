@@ -80,7 +80,8 @@ internal static unsafe partial class LibSsl
     public static partial void SSL_free(nint ssl);
 
     [LibraryImport(Ssl)]
-    public static partial void SSL_set_msg_callback(SslHandle ssl, delegate* unmanaged<int, int, int, byte*, nuint, nint, nint, void> callback);
+    public static partial void SSL_set_msg_callback(
+        SslHandle ssl, delegate* unmanaged<int, int, int, byte*, nuint, nint, nint, void> callback);
 
     [LibraryImport(Ssl)]
     public static partial void SSL_set_accept_state(SslHandle ssl);

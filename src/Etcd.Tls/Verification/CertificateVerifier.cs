@@ -99,7 +99,8 @@ internal sealed class CertificateVerifier(
         IEnumerable<BigInteger> serials = isCaller ? sent.Serials : chain.Skip(1).SkipLast(1).Select(static link => link.Serial);
         try
         {
-            return new Verdict(new VerifiedCertificate(chain[0].Load(), chain, trusted, DigestOf(others), [chain[0].Serial, .. serials]), null);
+            return new Verdict(
+                new VerifiedCertificate(chain[0].Load(), chain, trusted, DigestOf(others), [chain[0].Serial, .. serials]), null);
         }
         catch (CryptographicException)
         {

@@ -7,7 +7,8 @@ namespace Certificates.Generating;
 internal sealed record ChangedChain(int Seed, Material Material, string Story)
 {
     private static readonly Variation[] s_variations = [.. SetUp.Catalog.Where(static one =>
-        one.Group.Split(' ')[0] is "leaf" or "middle" or "root" or "chain" or "trust" or "use" && !one.Name.Contains("600", StringComparison.Ordinal))];
+        one.Group.Split(' ')[0] is "leaf" or "middle" or "root" or "chain" or "trust" or "use"
+            && !one.Name.Contains("600", StringComparison.Ordinal))];
 
     public static ChangedChain FromSeed(int seed)
     {
@@ -44,7 +45,8 @@ internal sealed record ChangedChain(int Seed, Material Material, string Story)
             _ => (plan.Leaf, plan.Middle, Change(plan.Root)),
         };
         var material = new Material(plan);
-        return new ChangedChain(seed, material, string.Join("; ", story.Where(static one => one.Length > 0).Distinct(StringComparer.Ordinal)));
+        return new ChangedChain(
+            seed, material, string.Join("; ", story.Where(static one => one.Length > 0).Distinct(StringComparer.Ordinal)));
     }
 
     /// <summary>Has the certificates, because keys and dates are new in each run.</summary>

@@ -24,7 +24,8 @@ internal static class Changes
         // Going down step by step gives a small extension the same chance as a long list of names.
         var path = new List<Element> { root };
         while (path.Count <= depth && path[^1].Children is [_, ..] children && random.Below(path.Count == 1 ? 30 : 6) > 0)
-            path.Add(children.Find(static one => one.Tag == 0xA3) is { } extensions && random.Below(3) > 0 ? extensions : random.Pick(children));
+            path.Add(children.Find(static one => one.Tag == 0xA3) is { } extensions && random.Below(3) > 0
+                ? extensions : random.Pick(children));
         string place = string.Join('.', path.Skip(1).Select((one, at) => path[at].Children.IndexOf(one)));
         Element target = path[^1];
         string what = random.Below(4) == 0 ? ChangeHeader(target, random)
@@ -38,7 +39,8 @@ internal static class Changes
     {
         (string what, Func<byte, byte[], byte[]> writer) = random.Below(12) switch
         {
-            0 => ("a long length", static (tag, contents) => [tag, 0x83, 0, (byte)(contents.Length >> 8), (byte)contents.Length, .. contents]),
+            0 => ("a long length", static (tag, contents) =>
+                [tag, 0x83, 0, (byte)(contents.Length >> 8), (byte)contents.Length, .. contents]),
             1 => ("an open length", static (tag, contents) => [(byte)(tag | 0x20), 0x80, .. contents, 0, 0]),
             2 => ("a long tag", static (tag, contents) => [(byte)(tag | 0x1F), 0x40, .. Value(tag, contents)[1..]]),
             3 => ("a byte after it", static (tag, contents) => [.. Value(tag, contents), 0]),

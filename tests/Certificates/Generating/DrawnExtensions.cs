@@ -13,12 +13,13 @@ internal static class DrawnExtensions
     private static readonly string[] s_addresses =
         ["127.0.0.1", "127.0.0.0", "127.0.0.9", "10.0.0.1", "0.0.0.0", "::", "::1", "::ffff:127.0.0.1", "::ffff:0.0.0.0", "2001:db8::1"];
 
-    private static readonly string[] s_localParts = ["a", "A", "a.b", "\"a\"", "\\a", "\"a@b\"", "\"a\\\"\"", "\"\"", "a@b", "a\\.", "\"a\"b\""];
+    private static readonly string[] s_localParts =
+        ["a", "A", "a.b", "\"a\"", "\\a", "\"a@b\"", "\"a\\\"\"", "\"\"", "a@b", "a\\.", "\"a\"b\""];
 
     private static readonly string[] s_hosts =
     [
-        "[::1]", "[::1%25a]", "[::1%25%41]", "[::ffff:1.2.3.4]", "[1.2.3.4]", "[::01.2.3.4]", "[1:2:3:4:5:6:7::]", "10.0.0.1", "a%25.etcd.test",
-        "%41.etcd.test", "a].etcd.test", "a:1", "u:p@etcd.test", "etcd.test.",
+        "[::1]", "[::1%25a]", "[::1%25%41]", "[::ffff:1.2.3.4]", "[1.2.3.4]", "[::01.2.3.4]", "[1:2:3:4:5:6:7::]", "10.0.0.1",
+        "a%25.etcd.test", "%41.etcd.test", "a].etcd.test", "a:1", "u:p@etcd.test", "etcd.test.",
     ];
 
     private static readonly string[] s_policies = ["1.2.3", "1.2.4", "1.2.5", "2.5.29.32.0"];
@@ -27,7 +28,10 @@ internal static class DrawnExtensions
     {
         int kind = random.Below(4);
         plan.Leaf = random.Below(6) == 0
-            ? plan.Leaf.Without(AlternativeNames) with { Names = [Blueprint.CommonName(random.OneOf("localhost", "127.0.0.1", "*.etcd.test"))] }
+            ? plan.Leaf.Without(AlternativeNames) with
+            {
+                Names = [Blueprint.CommonName(random.OneOf("localhost", "127.0.0.1", "*.etcd.test"))],
+            }
             : plan.Leaf.WithNames([random.Below(2) == 0 ? Loopback : Dns("localhost"), .. Some(random, 2, () => Name(kind, random))]);
         plan.Host = random.OneOf("localhost", "127.0.0.1", "a.etcd.test");
         if (random.Below(4) == 0)
@@ -53,7 +57,8 @@ internal static class DrawnExtensions
         {
             one = one.WithPolicies([.. Some(random, 3, () => random.Pick(s_policies)).Distinct(StringComparer.Ordinal)]);
             if (random.Below(3) == 0)
-                one = one.With("2.5.29.33", Sequence(Some(random, 2, () => Sequence(Oid(random.Pick(s_policies)), Oid(random.Pick(s_policies))))));
+                one = one.With(
+                    "2.5.29.33", Sequence(Some(random, 2, () => Sequence(Oid(random.Pick(s_policies)), Oid(random.Pick(s_policies))))));
             if (random.Below(2) == 0)
                 one = one.With("2.5.29.36", Sequence(Count(0x80), random.Below(2) == 0 ? Count(0x81) : []));
             return random.Below(4) == 0 ? one.With("2.5.29.54", Count(2)) : one;
@@ -62,7 +67,8 @@ internal static class DrawnExtensions
         byte[] Count(int tag) => Value(tag, [random.OneOf<byte>(0, 0, 1, 2, 0xFF)]);
     }
 
-    private static T[] Some<T>(SimRandom random, int most, Func<T> draw) => [.. Enumerable.Range(0, random.Below(most + 1)).Select(_ => draw())];
+    private static T[] Some<T>(SimRandom random, int most, Func<T> draw) =>
+        [.. Enumerable.Range(0, random.Below(most + 1)).Select(_ => draw())];
 
     private static byte[] Name(int kind, SimRandom random) => kind switch
     {

@@ -31,7 +31,8 @@ public sealed class OneReaderTests : IDisposable
         var names = new X509Extension(AlternativeName.Oid, [0x30, 18, 0x87, 16, .. new byte[10], 0xFF, 0xFF, 10, 0, 0, 1], critical: false);
         X509Certificate2 leaf = _maker.Make(new Traits { Hosts = [], MoreExtensions = [names] }, root);
 
-        Assert.EndsWith("is excluded by constraint \"10.0.0.0/8\"", Verify(leaf, root, "10.0.0.1").Refusal?.Error, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "is excluded by constraint \"10.0.0.0/8\"", Verify(leaf, root, "10.0.0.1").Refusal?.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -11,6 +11,8 @@ namespace Etcd.Server.Encrypting;
 /// <summary>Opens the data keys of a starting member, and decides which one it writes with.</summary>
 internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log)
 {
+    private static readonly TimeSpan s_newcomerPatience = TimeSpan.FromSeconds(10);
+
     private readonly Keyring _keys = options.Keys;
 
     /// <summary>Opens the stored keys, before any file is changed.</summary>
@@ -35,6 +37,31 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
             await RejectIfTheKeyIsAnotherAsync(others, cancellationToken);
         }
         _keys.Use(_keys.KeepOrCreate(_keys.Current, clock.GetUtcNow(), cancellationToken));
+    }
+
+    /// <summary>For a member that joins a running cluster. One that has data may lack the key while encryption is being switched on.
+    /// </summary>
+    /// <exception cref="BootException">It has no key, and another member encrypts.</exception>
+    public async Task RejectPlainNewcomerAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
+    {
+        if (!_keys.IsEmpty)
+            return;
+        var peers = new PeerKeys(_keys, new PeerQuestions(calls, clock, log));
+        long began = clock.GetTimestamp(), asked;
+        // Go's members reject the question at once. Members that are only slow are asked again.
+        do
+        {
+            asked = clock.GetTimestamp();
+            await peers.AskAsync(others, cancellationToken);
+        }
+        while (!peers.HasHeard && clock.GetElapsedTime(asked) > PeerQuestions.QuickLimit / 2
+            && clock.GetElapsedTime(began) < s_newcomerPatience);
+        if (peers.Encrypting > 0)
+        {
+            throw new BootException(
+                "the cluster encrypts its data, and this new member would store it in plain text",
+                "give it the same --encryption-key as the other members, and start again");
+        }
     }
 
     // One member with a wrong key must not keep out those with the right one.

@@ -32,6 +32,9 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
         .Where(peer => peer.Envelope is { } theirs && RecoveryKeyOf(theirs) != RecoveryKeyOf(keys.Current!.Envelope))
         .Select(static peer => peer.Title);
 
+    /// <summary>Whether any member has said what it encrypts with, or that it does not.</summary>
+    public bool HasHeard => _heard.Length > 0;
+
     /// <summary>How many members have said that they encrypt.</summary>
     public int Encrypting => _heard.Count(static peer => peer.Envelope is not null);
 

@@ -36,9 +36,10 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
         var plan = new MemberPlan();
         return new Command<CommandRun>
         {
-            Use = "join --name NAME --address ADDRESS [flags] (TOKEN | --token-file FILE)",
+            Use = "join --name NAME --address ADDRESS [flags] [--token-file FILE]",
             Short = """
-                Adds this machine to a managed cluster. TOKEN comes from `etcdctl member invite NAME`. The member starts as a
+                Adds this machine to a managed cluster. It asks for the token of `etcdctl member invite NAME`, or reads it from
+                standard input. A token as an argument works too, but every user of the machine can see it. The member starts as a
                 learner, and is promoted when it has caught up. Without --dir it prepares the packaged service, in /etc/etcd.
                 With --if-needed, a machine that is already a member needs no token.
                 """,

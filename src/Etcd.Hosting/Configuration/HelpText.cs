@@ -15,7 +15,7 @@ public static class HelpText
           etcd init --name <name> --address <address> [flags]
             Set up the first member of a secure cluster; with --from, bring one back from its backup.
 
-          etcd join --name <name> --address <address> [flags] <token>
+          etcd join --name <name> --address <address> [flags]
             Set up a further member, with a token from `etcdctl member invite`.
 
           etcd adopt [flags]

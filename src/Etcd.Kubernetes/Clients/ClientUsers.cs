@@ -7,6 +7,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Google.Protobuf;
+using static Etcd.Foundation.PosixShell;
 
 namespace Etcd.Kubernetes.Clients;
 
@@ -52,7 +53,8 @@ internal sealed class ClientUsers(IMember member, Logger log)
 
     private static async Task<string> ReadPasswordAsync(IKubernetes home, DeclaredClient client, CancellationToken cancellationToken)
     {
-        (string secret, string key, string kubectl) = (client.PasswordSecret!, client.PasswordKey, $"kubectl --namespace {home.Namespace}");
+        (string secret, string key) = (client.PasswordSecret!, client.PasswordKey);
+        string kubectl = $"kubectl --namespace {Quote(home.Namespace)}";
         string place = $"client {client.Name}: the Secret {secret} in the namespace {home.Namespace}", password;
         try
         {
@@ -61,7 +63,9 @@ internal sealed class ClientUsers(IMember member, Logger log)
         catch (KubernetesException missing) when (missing.IsMissing)
         {
             throw new KubernetesException(
-                $"{place} is missing", $"run: {kubectl} create secret generic {secret} --from-literal {key}=$(openssl rand -hex 16)");
+                $"{place} is missing",
+                $"run: printf %s $(openssl rand -hex 16) | {kubectl} create secret generic {Quote(secret)} "
+                    + $"--from-file {Quote($"{key}=/dev/stdin")}");
         }
         string? flaw = password.Length == 0 ? "no password"
             : Encoding.UTF8.GetByteCount(password) > MaxPasswordBytes ? $"a password of more than {MaxPasswordBytes} bytes"
@@ -71,7 +75,8 @@ internal sealed class ClientUsers(IMember member, Logger log)
         return flaw is null ? password : throw new KubernetesException(
             $"{place} has {flaw} under the key {key}",
             $"correct clients.{client.Name}.passwordKey, or run: "
-                + $"{kubectl} patch secret {secret} --patch \"stringData: {{{key}: '$(openssl rand -hex 16)'}}\"");
+                + $"printf 'stringData: {{\"%s\": \"%s\"}}' {Quote(key)} $(openssl rand -hex 16) | "
+                + $"{kubectl} patch secret {Quote(secret)} --patch-file /dev/stdin");
     }
 
     /// <summary>A change ends the user's tokens and watches, so a new leader must not set the same password again.</summary>

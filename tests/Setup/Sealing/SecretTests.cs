@@ -60,6 +60,15 @@ public sealed class SecretTests
         """);
 
     [Fact]
+    public void PastedSecret_IsNotShown() => Run("""
+        install -o etcd -m 400 key /etc/plain.key; etcd init --name a --address 127.0.0.1 --encryption-key file:/etc/plain.key
+        openssl rand -hex 32 >new; : >said; mkdir /dev/pts; mount -t devpts -o newinstance pts /dev/pts; ln -s pts/ptmx /dev/ptmx
+        { until grep -q Paste said; do sleep 0.1; done; cat new key; printf '\004'; until grep -q member said; do sleep 0.1; done; } |
+          script -qefc '/given/etcd secret set encryption-key - --tpm=false' /dev/null >>said
+        says 'The member starts with it'; holds new key; test "$(grep -cf new said)" = 0
+        """);
+
+    [Fact]
     public void Key_OfAConfigFile_IsChangedThere_WithoutATpm() => Run("""
         install -o etcd -m 400 key /etc/plain.key; install -d -o etcd /var/lib/etcd; echo ETCD_CONFIG_FILE=/etc/etcd/own.yaml >$conf
         printf 'data-dir: /var/lib/etcd/a\nencryption-key: file:/etc/plain.key\n' >/etc/etcd/own.yaml; chgrp etcd /etc/etcd/own.yaml

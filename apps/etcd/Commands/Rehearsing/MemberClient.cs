@@ -35,7 +35,7 @@ internal sealed class MemberClient : IDisposable
         Flag.Text("cert", "", "the client certificate (default: ETCDCTL_CERT, or the member's own)"),
         Flag.Text("key", "", "its key (default: ETCDCTL_KEY, or the member's own)"),
         Flag.Text("key-password-file", "", "the password of that key, if it is encrypted (default: ETCDCTL_KEY_PASSWORD_FILE)"),
-        Flag.Text("user", "", "NAME:PASSWORD of a user with the role root (default: ETCDCTL_USER and ETCDCTL_PASSWORD)"),
+        Flag.Text("user", "", "a user with the role root (default: ETCDCTL_USER); its password is in ETCDCTL_PASSWORD"),
         Flag.Bool(SkipsVerification, value: false, "do not verify the member's certificate, as with --auto-tls"),
     ];
 
@@ -112,7 +112,7 @@ internal sealed class MemberClient : IDisposable
             (null, _) => null,
             ([var name, var password], _) => new(name, password),
             ([var name], { } password) => new(name, password),
-            _ => throw new UsageException("--user needs NAME:PASSWORD, or the password in ETCDCTL_PASSWORD"),
+            _ => throw new UsageException("--user needs the password in ETCDCTL_PASSWORD"),
         };
         var options = new EtcdClientOptions { Endpoints = [url], Credentials = credentials, RequestTimeout = s_limit };
         TransportSecurity own = member.Options.ClientTls;

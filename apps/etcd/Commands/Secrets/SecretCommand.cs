@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
@@ -117,12 +118,13 @@ internal static class SecretCommand
 
     private static byte[] ReadSecret(string name, string file, CommandRun run)
     {
-        if (file == "-" && run.Terminal.IsInputTyped())
-            run.Note($"Paste {name}, which will be visible, and press Enter and Ctrl-D:");
+        bool isTyped = HiddenInput.IsTyped(file, run.Terminal);
+        string prompt = $"Paste {name}, which will not be shown, and press Enter and Ctrl-D: ";
         byte[] secret;
         try
         {
-            secret = file == "-" ? ReadToEnd(run.Terminal.In) : SmallFile.Read(file, MostBytes, out _);
+            secret = isTyped ? Encoding.UTF8.GetBytes(HiddenInput.Read(run.Terminal, prompt, MostBytes + 1, endsAtEnter: false))
+                : file == "-" ? ReadToEnd(run.Terminal.In) : SmallFile.Read(file, MostBytes, out _);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -136,7 +138,7 @@ internal static class SecretCommand
                 $"the input for {name} {(secret.Length == 0 ? "is empty" : $"has more than {MostBytes} bytes")}",
                 "give each secret in a file or a pipe of its own");
         }
-        if (file != "-")
+        if (file != "-" && !isTyped)
             TpmSecrets.WarnIfOnDisk(file, run);
         return secret;
     }

@@ -134,7 +134,7 @@ refuses 'No machine is a member' old.deb
 converge built old.deb -e etcd_new_cluster=true
 as_root c 'encryption status --wait' >run.log || fail "the members do not encrypt"
 on c 'grep -q blocking-strict /etc/etcd/etcd.conf' || fail "a setting is missing"
-as_root a 'client add app --prefix /app/ --out /root/app' >/dev/null
+as_root a 'client add app --prefix /app/ --out /root/app --allow-plain-key' >/dev/null
 cp -r a/root/app .
 write_forever & writer=$!
 

@@ -26,12 +26,15 @@ internal sealed class ManagedMember
         keeper.Check(member.MemberId);
         var list = new ReplicatedList(member);
         _visits = new VisitLog(clock);
-        Gate = lifetime.Own(new Gate(member, keeper, list, log));
+        Gate = lifetime.Own(new Gate(member, keeper, list, clock, log));
         Gate.Start(lifetime, jobs);
         Exchange = new AuthorityExchange(member, keeper, list, _visits, Gate, post, clock);
+        var uses = new KeyUses(keeper.PathBesideCertificates(KeyUses.FileName), keeper.Files, _visits, log);
+        uses.Start(lifetime, jobs, () => member.IsReady ? list.Current : null);
         Services = new CertificateServices(
-            new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
-        var upkeep = new ListUpkeep(member, keeper, list, Gate);
+            new ClientIssuer(member, keeper, list, Gate, _visits, clock), new ClientKeys(member, list, Gate, _visits, uses),
+            new Rotation(member, keeper, list, Exchange, clock));
+        var upkeep = new ListUpkeep(member, keeper, list, Gate, _visits);
         CertificateHealth.Declare(
             member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
         CertificateHealth.DeclareChain(
@@ -58,7 +61,7 @@ internal sealed class ManagedMember
     /// <param name="close">Ends it.</param>
     /// <returns>To be disposed of when the connection ends; null if the certificate does not count.</returns>
     public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
-        Gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
+        Gate.Watch(certificate, drain, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
 
     private sealed class Both(IDisposable first, IDisposable second) : IDisposable
     {

@@ -1,3 +1,4 @@
+using Etcd.Cli.Text;
 using Etcd.Protocol.Rpc;
 using Etcd.Restoring.Job;
 using Etcd.Store.AtRest;
@@ -16,6 +17,8 @@ internal static class ContentText
         (StoredContent content, long revision) = (data.Content, data.RaisedRevision);
         if (data.LaterClients is { Removed: [_, ..] removed })
             yield return $"  clients   removed after that moment, and still removed: {string.Join(", ", removed)}";
+        if (data.LaterClients is { Demoted: [_, ..] demoted })
+            yield return $"  clients   lost the role root later, and still lack it: {string.Join(", ", demoted.Select(GoString.Quote))}";
         if (data.LaterClients is { Added: [_, ..] added })
             yield return $"  clients   added after that moment; repeat `etcdctl client add` for: {string.Join(", ", added)}";
         yield return $"  revision  raised to {revision} and marked compacted, so that watchers read everything again";

@@ -43,6 +43,7 @@ public sealed class JsonOutputTests
         new("etcdctl client add app --prefix /app/", "\"created\":true"),
         new("etcdctl client renew --cert app/client.pem --key app/client-key.pem --cacert app/ca.pem", "\"expires\":\"2"),
         new("etcdctl client list", "\"name\":\"app\""),
+        new("etcdctl client revoke app $(etcdctl client list | grep -oE '[0-9a-f]{32}')", Changed),
         new("etcdctl client remove app", Changed),
         new("etcdctl archive status", "\"url\":"),
         new("etcdctl archive revert $URL $KEY --prefix k --rev 2 --yes", Changed, "\"key\":\"aw==\",\"action\":\"change\""),

@@ -90,7 +90,8 @@ public sealed class PostQuantumTests : IDisposable
         await _site.StartAsync("b");
         await _site.UntilVotersAsync(2);
         // With the cross-signed CAs, the rotation file grows beyond 64 kB.
-        await _site.RunAsync($"for n in 1 2 3; do {As("a", "pki rotate")} || exit; done; {As("b", "client add app --prefix / --out app")}");
+        await _site.RunAsync($"for n in 1 2 3; do {As("a", "pki rotate")} || exit; done");
+        await _site.RunAsync(As("b", "client add app --prefix / --allow-plain-key"));
         await _site.RunAsync("$OPENSSL pkey -in app/client-key.pem -noout -text | head -1", "ML-DSA-87");
         await _site.RunAsync($"{As("app", "put /key value")} && {As("app", "client renew")} && {As("a", "pki list")}", "client app: ");
         await _site.RunAsync("etcdctl pki check app --endpoint https://$NET.2:2379", "accepts app/client.pem", "ml-dsa-87");

@@ -20,6 +20,26 @@ public sealed class RevivedClientTests
     }
 
     [Fact]
+    public async Task RevokedKeyAndRole_StayEndedInTheArchive_AndASnapshotNeedsTheFlag()
+    {
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "--archive-url $URL $KEY");
+        await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "client list")} | grep -oE '[0-9a-f]{{32}}' >name");
+        await site.RunAsync($"{As("a", "client add ann --role root")} && {As("a", "put k 1")} && {As("a", "snapshot save before.db")}");
+        await site.RunAsync($"{As("a", "put k 2")} && {As("a", "client revoke app $(cat name)")}");
+        await site.RunAsync(As("a", "user revoke-role ann root"));
+        await site.StopAsync("a");
+
+        await site.FailAsync(
+            "etcdutl restore before.db --config-file a/etcd.yaml",
+            "etcdctl user revoke-role ann root", $"etcdctl client revoke app {site.Read("name").Trim()}", "--revive-clients");
+        await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml --rev 2", "still lack it: \"ann\"");
+        await site.StartAsync("a");
+        await site.FailAsync(As("app", "get /app/k"), "revoked");
+        await site.FailAsync(As("ann", "get k"), "permission denied");
+    }
+
+    [Fact]
     public async Task EarlierTimeline_WithAClientThatALaterOneHasRemoved_IsIncomplete()
     {
         using var site = new Machines();

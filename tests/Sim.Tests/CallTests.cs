@@ -13,11 +13,12 @@ public sealed class CallTests
     private static readonly (string Reason, string Methods)[] s_excused =
     [
         ("other runs call the member below them",
-            "Invitations/Invite Certificates/Issue Certificates/Renew Certificates/Rotate Encryption/Rotate Archive/Unfence"),
+            "Invitations/Invite Certificates/Issue Certificates/Renew Certificates/Rotate Certificates/Revoke "
+            + "Encryption/Rotate Archive/Unfence"),
         ("they only report",
-            "Invitations/List Encryption/Status Archive/Status Security/Facts Monitor/Metrics Traffic/Top "
+            "Invitations/List Certificates/Keys Encryption/Status Archive/Status Security/Facts Monitor/Metrics Traffic/Top "
             + "Health/Check Health/List Health/Watch"),
-        ("only tests with real processes cover it", "Invitations/Withdraw"),
+        ("only tests with real processes cover them", "Invitations/Withdraw Invitations/Review"),
     ];
 
     [Fact, SystemTest]

@@ -5,6 +5,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Clients;
 
 namespace Etcdctl.Commands;
 
@@ -43,7 +44,10 @@ internal static class InvitationCommands
         EtcdClient client = await invocation.ConnectAsync();
         IList<IssuedInvitation> open = await ExplainAsync(client.Cluster.ListInvitationsAsync(invocation.Interrupted));
         foreach (IssuedInvitation each in invocation.WritesJson ? [] : open)
-            invocation.Terminal.Out.WriteLine($"{each.Name}: valid until {DateTimeOffset.FromUnixTimeMilliseconds(each.Expires):u}");
+        {
+            invocation.Terminal.Out.WriteLine($"{each.Name}: valid until {DateTimeOffset.FromUnixTimeMilliseconds(each.Expires):u}, "
+                + $"invited by {(each.Inviter.Length > 0 ? KeyText.Name(each.Inviter) : "an unrecorded user")}");
+        }
         invocation.Report(json => Write(json, open));
     }
 
@@ -62,10 +66,10 @@ internal static class InvitationCommands
         bool?[] knows = await Task.WhenAll(members.Select(member => KnowsWithdrawalsAsync(invocation, member)));
         foreach (Member silent in members.Where((_, i) => knows[i] is null))
         {
-            invocation.Terminal.Error.WriteLine(
-                $"warning: {silent.Name} does not respond. If it runs a release up to sharp.4, it accepts a withdrawn token.");
+            invocation.Terminal.Error.WriteLine($"warning: {KeyText.Name(silent.Name)} does not respond. "
+                + "If it runs a release up to sharp.4, it accepts a withdrawn token.");
         }
-        if (members.Where((_, i) => knows[i] == false).Select(static member => member.Name).ToArray() is [_, ..] earlier)
+        if (members.Where((_, i) => knows[i] == false).Select(static one => KeyText.Name(one.Name)).ToArray() is [_, ..] earlier)
         {
             throw new ExitException(
                 ExitCode.Error,
@@ -86,7 +90,7 @@ internal static class InvitationCommands
     }
 
     private static void Write(JsonResult json, IList<IssuedInvitation> invitations) => json.Objects("invitations", invitations, each =>
-        json.Member("name", each.Name).Id("memberId", each.MemberId)
+        json.Member("name", each.Name).Id("memberId", each.MemberId).Member("inviter", each.Inviter.Length > 0 ? each.Inviter : null)
             .Member("expires", DateTimeOffset.FromUnixTimeMilliseconds(each.Expires)));
 
     private static async Task<IList<IssuedInvitation>> ExplainAsync(Task<InvitationsResponse> call)

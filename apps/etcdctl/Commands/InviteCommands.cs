@@ -10,6 +10,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Clients;
 using Etcdctl.Output;
 
 namespace Etcdctl.Commands;
@@ -185,7 +186,7 @@ internal static class InviteCommands
             id = unstarted.ID;
         }
         return members.FirstOrDefault(member => member.ID == id) ?? throw new ExitException(
-            ExitCode.Error, $"no member is called {word}; the members are {string.Join(", ", members.Select(NameOf))}");
+            ExitCode.Error, $"no member is called {KeyText.Name(word)}; the members are {string.Join(", ", members.Select(NameOf))}");
     }
 
     /// <summary>The cluster takes a learner only if the voters that are up would be a quorum with one voter more.</summary>
@@ -240,8 +241,8 @@ internal static class InviteCommands
         {
             throw new ExitException(
                 ExitCode.Error,
-                $"{name} was removed, but no learner was added: {failure.Message}; "
-                    + $"add it with: etcdctl member add {ShellWord.Quote(name)} --learner --peer-urls={list}");
+                $"{KeyText.Name(name)} was removed, but no learner was added: {failure.Message}; "
+                    + $"add it with: etcdctl member add {ShellWord.Quote(name)} --learner --peer-urls={ShellWord.Quote(list)}");
         }
         if (invocation.WritesJson)
         {
@@ -289,15 +290,18 @@ internal static class InviteCommands
                 invocation.Terminal.Out.WriteLine($"{name} ({old.ID:x}) is down. The join will remove it and take its place.");
             flags = FlagsOf(old) ?? flags;
         }
-        flags = $"{flags} {response.JoinFlags}".TrimEnd();
+        flags = string.Join(
+            ' ', response.JoinFlags.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ShellWord.Quote).Prepend(flags));
         if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
             invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export any login of a bucket or Vault.");
         // An earlier release cannot verify such a member, and takes it for one of another cluster.
         if (response.NeedsMlDsa)
             invocation.Terminal.Out.WriteLine("The cluster uses ML-DSA, so that machine needs OpenSSL 3.5 and the members' release.");
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
-        invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");
-        invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");
+        invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address:");
+        invocation.Terminal.Out.WriteLine($"  etcd join --name {ShellWord.Quote(name)} {flags}");
+        // In the command, the token would be in the process list and in the shell's history.
+        invocation.Terminal.Out.WriteLine($"It asks for this token. Keep the token secret.\n  {response.Token}");
     }
 
     /// <summary>The flags that give the new member the URLs of the old one.</summary>
@@ -306,9 +310,9 @@ internal static class InviteCommands
         if (!Uri.TryCreate(old.PeerURLs.FirstOrDefault(), UriKind.Absolute, out Uri? peer))
             return null;
         int clientPort = Uri.TryCreate(old.ClientURLs.FirstOrDefault(), UriKind.Absolute, out Uri? client) ? client.Port : 2379;
-        return $"--address {peer.IdnHost}" + (clientPort == 2379 ? "" : $" --client-port {clientPort}")
+        return $"--address {ShellWord.Quote(peer.IdnHost)}" + (clientPort == 2379 ? "" : $" --client-port {clientPort}")
             + (peer.Port == 2380 ? "" : $" --peer-port {peer.Port}");
     }
 
-    private static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : $"{member.ID:x}";
+    private static string NameOf(Member member) => member.Name.Length > 0 ? KeyText.Name(member.Name) : $"{member.ID:x}";
 }

@@ -1,10 +1,12 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
+using Etcdctl.Commands.Clients;
 
 namespace Etcdctl.Commands;
 
@@ -42,8 +44,12 @@ internal static class RoleCommands
     {
         string role = OnlyRole(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
-        await ArchiveWait.RevokeAsync(invocation, client, async () =>
-            invocation.Printer.RoleDelete(role, await client.Auth.RoleDeleteAsync(role, invocation.Interrupted)));
+        await ArchiveWait.RevokeAsync(invocation, client, ClientRole.Parse(role) is { } own
+            ? () => Departure.FollowAsync(invocation, client, own.Client, DeleteRoleAsync)
+            : DeleteRoleAsync);
+
+        async Task DeleteRoleAsync() =>
+            invocation.Printer.RoleDelete(role, await client.Auth.RoleDeleteAsync(role, invocation.Interrupted));
     }
 
     private static async Task GetAsync(Invocation invocation)

@@ -1,9 +1,11 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
+using Etcdctl.Commands.Clients;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Commands;
@@ -64,8 +66,8 @@ internal static class UserCommands
     {
         string user = OnlyUser(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
-        await ArchiveWait.RevokeAsync(invocation, client, async () =>
-            invocation.Printer.UserDelete(user, await client.Auth.UserDeleteAsync(user, invocation.Interrupted)));
+        await ArchiveWait.RevokeAsync(invocation, client, () => Departure.FollowAsync(invocation, client, user, async () =>
+            invocation.Printer.UserDelete(user, await client.Auth.UserDeleteAsync(user, invocation.Interrupted))));
     }
 
     private static async Task GetAsync(Invocation invocation)
@@ -141,8 +143,12 @@ internal static class UserCommands
     {
         (string user, string role) = UserAndRole(invocation, "revoke-role");
         EtcdClient client = await invocation.ConnectAsync();
-        await ArchiveWait.RevokeAsync(invocation, client, async () =>
-            invocation.Printer.UserRevokeRole(user, role, await client.Auth.UserRevokeRoleAsync(user, role, invocation.Interrupted)));
+        bool endsAccess = role == "root" || ClientRole.Parse(role)?.Client == user;
+        await ArchiveWait.RevokeAsync(
+            invocation, client, endsAccess ? () => Departure.FollowAsync(invocation, client, user, RevokeAsync) : RevokeAsync);
+
+        async Task RevokeAsync() =>
+            invocation.Printer.UserRevokeRole(user, role, await client.Auth.UserRevokeRoleAsync(user, role, invocation.Interrupted));
     }
 
     private static string OnlyUser(Invocation invocation, string command) => invocation.Arguments.Count == 1

@@ -16,9 +16,9 @@ internal static class DepotCommands
     public static Command[] All() =>
     [
         Depot("init", "Makes the CA of a depot", Init).With(
-            Passphrase(), Bits(), Years(), Organization(), Country()),
+            Passphrase(), Bits(), Years(), Organization(), Country(), PkiCommands.PlainKeyFlag()),
         Depot("new-cert <name>", "Makes a key and a certificate request for a host", NewCertificate).With(
-            Passphrase(), Bits(), Organization(), Country(),
+            Passphrase(), Bits(), Organization(), Country(), PkiCommands.PlainKeyFlag(),
             Flag.Text("ip", "127.0.0.1", "IP addresses of the host, comma-separated"),
             Flag.Text("domain", "", "DNS names of the host, comma-separated")),
         Depot("sign <name>", "Signs the certificate request of a host", Sign).With(Passphrase(), Years()),
@@ -59,6 +59,7 @@ internal static class DepotCommands
     {
         FlagSet flags = invocation.Globals;
         (int years, string passphrase) = (YearsOf(flags), AskNewPassphrase(invocation));
+        RejectIfPlain(invocation, passphrase);
         depot.Init(SubjectOf(flags), (int)flags.Number("key-bits"), years, passphrase);
         WarnIfPlain(invocation, passphrase, "ca.key");
         invocation.Terminal.Out.Write("Created ca/key\nCreated ca/crt\n");
@@ -69,6 +70,7 @@ internal static class DepotCommands
     {
         FlagSet flags = invocation.Globals;
         string name = HostName(invocation), passphrase = AskNewPassphrase(invocation);
+        RejectIfPlain(invocation, passphrase);
         depot.NewCertificate(
             name, SignRequest.SplitHosts(flags.Text("ip")) ?? [], SignRequest.SplitHosts(flags.Text("domain")) ?? [],
             SubjectOf(flags), (int)flags.Number("key-bits"), passphrase);
@@ -129,6 +131,12 @@ internal static class DepotCommands
             using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
             return new DateTimeOffset(certificate.NotAfter);
         }
+    }
+
+    private static void RejectIfPlain(Invocation invocation, string passphrase)
+    {
+        if (passphrase.Length == 0)
+            PkiCommands.RejectPlainKeyOnSealedDisk(invocation, invocation.Globals.Text("depot-path"), "--depot-path");
     }
 
     private static void WarnIfPlain(Invocation invocation, string passphrase, string keyFile) =>

@@ -67,14 +67,34 @@ internal static class PkiCommands
         return 0;
     });
 
+    public static Flag PlainKeyFlag() =>
+        Flag.Bool("allow-plain-key", value: false, "write a plain private key to a disk although this machine's member seals its keys");
+
+    /// <summary>For a command that is about to write private keys without a passphrase. Deleting them later would leave them in the
+    /// disk's free blocks.</summary>
+    /// <param name="folderFlag">The flag that names the folder.</param>
+    public static void RejectPlainKeyOnSealedDisk(Invocation invocation, string folder, string folderFlag)
+    {
+        if (!invocation.Globals.IsOn("allow-plain-key") && PlainKeyNotes.WouldExpose(OwnKey(invocation), folder))
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                "this machine's member seals its keys, and the command would leave a plain private key on its disk; nothing was changed. "
+                + $"Give {folderFlag} a folder in memory, such as one in /run, or add --allow-plain-key");
+        }
+    }
+
     /// <summary>For a command that has written private keys without a passphrase.</summary>
     public static void WarnOnSealedMember(Invocation invocation, IEnumerable<string> keyFiles)
     {
-        // Commands that do not connect have not read the variables into their flags.
-        string ownKey = invocation.Settings?.Tls.Key ?? invocation.Terminal.Environment.GetValueOrDefault("ETCDCTL_KEY", "");
-        if (PlainKeyNotes.Add(ownKey, keyFiles) is { } warning)
+        if (PlainKeyNotes.Add(OwnKey(invocation), keyFiles) is { } warning)
             invocation.Terminal.Error.WriteLine(warning);
     }
+
+    // Commands that do not connect may not read the variables into their flags.
+    private static string OwnKey(Invocation invocation) => invocation.Globals.Find("key")?.Value is { Length: > 0 } given
+        ? given
+        : invocation.Terminal.Environment.GetValueOrDefault("ETCDCTL_KEY", "");
 
     /// <summary>Shows the progress of long work, and only at a terminal.</summary>
     public static PkiLog LogOf(Terminal terminal) =>

@@ -49,6 +49,7 @@ internal static class RotateCommand
     }.With(
     [
         Flag.Text("out", "", "folder that pki up has written"),
+        PkiCommands.PlainKeyFlag(),
         Flag.Number("stage", 0, "stage to carry out"),
         Flag.Bool("peers", value: false, "replace only the CA of the peers, or give them their own; clients are not affected"),
         Flag.Text(KeyTypes.Flag, "", $"kind of the new CAs' keys (default: as the old ones): {KeyTypes.Choices}"),
@@ -97,6 +98,8 @@ internal static class RotateCommand
                 "pki rotate needs --out, and no arguments; for a cluster that etcd init has made, source root's etcdctl.env instead");
         }
         long stage = flags.Number("stage");
+        if (stage is 1 or 2)
+            PkiCommands.RejectPlainKeyOnSealedDisk(invocation, directory, "--out");
         var layout = new ClusterLayout(directory);
         var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal))
         {

@@ -35,7 +35,8 @@ internal static class UpCommand
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of certificates"),
         Flag.Duration("renew-before", TimeSpan.FromHours(720), "renew certificates with less left than this"),
-        Flag.Bool("force", value: false, "make new keys and certificates, replace edited files"));
+        Flag.Bool("force", value: false, "make new keys and certificates, replace edited files"),
+        PkiCommands.PlainKeyFlag());
 
     private static Task RunAsync(Invocation invocation)
     {
@@ -43,6 +44,7 @@ internal static class UpCommand
         FlagSet flags = invocation.Globals;
         if (flags.Text("members").Length == 0 || flags.Text("out").Length == 0 || invocation.Arguments.Count > 0)
             throw Invocation.BadArguments("pki up needs --members and --out, and no arguments");
+        PkiCommands.RejectPlainKeyOnSealedDisk(invocation, flags.Text("out"), "--out");
         bool isInPlace = flags.IsOn("in-place");
         PkiCommands.Guard(() =>
         {

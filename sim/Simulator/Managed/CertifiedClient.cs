@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Managed;
@@ -15,7 +16,8 @@ using Google.Protobuf;
 namespace Etcd.Simulation.Managed;
 
 /// <summary>A program with a certificate from <c>etcdctl client add</c>. It connects again and again, and renews when that is due and at
-/// random. The first one reads its CAs only once, as Go's client does.</summary>
+/// random. The first one reads its CAs only once, as Go's client does. The second one sometimes gets a new key, and root revokes the old.
+/// </summary>
 internal sealed class CertifiedClient
 {
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(100), s_longest = TimeSpan.FromSeconds(1);
@@ -25,8 +27,9 @@ internal sealed class CertifiedClient
     private readonly SimRandom _chance;
     private readonly SimProcess _process;
     private readonly int _number;
-    private readonly string _csr;
-    private string _certificate = "", _trusted = "";
+    private readonly SimRandom _rekeying;
+    private readonly List<X509Certificate2> _revoked = [];
+    private string _csr, _certificate = "", _trusted = "";
     private ulong _listedAt;
 
     public CertifiedClient(int number, World world, ManagedCluster cluster)
@@ -34,8 +37,7 @@ internal sealed class CertifiedClient
         (_number, _world, _cluster) = (number, world, cluster);
         string name = world.Former is null ? $"app{number}" : $"new-app{number}";
         (_chance, _process) = (SimRandom.For(world.Plan.Seed, name), world.NewClientProcess(name));
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        _csr = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
+        (_rekeying, _csr) = (SimRandom.For(world.Plan.Seed, $"{name} keys"), NewRequest());
         var address = new IPEndPoint(IPAddress.Parse($"198.51.100.{number}"), 50_000);
         Caller = new Caller(name, address, () => (_certificate, _trusted), () => IsValid, () => _listedAt);
         _process.Soon("certified client", () => _ = RunAsync());
@@ -44,6 +46,12 @@ internal sealed class CertifiedClient
     public Caller Caller { get; }
 
     public X509Certificate2 Certificate => _cluster.Handshakes.Parse(_certificate)[0];
+
+    /// <summary>A backup may be older than its present key.</summary>
+    public bool HasChangedKey { get; private set; }
+
+    /// <summary>The last certificate of each key whose revocation was acknowledged.</summary>
+    public IReadOnlyList<X509Certificate2> Revoked => _revoked;
 
     private bool IsValid => _certificate.Length > 0 && _world.TimeOfDay <= Certificate.End();
 
@@ -55,11 +63,50 @@ internal sealed class CertifiedClient
             SimMember target = _world.PickMember(_chance);
             if (!IsValid)
                 Store(await _cluster.CallAsync(_process, AddAsync));
+            else if (_number == 1 && !_world.LoadIsOver && _rekeying.Chance(500))
+                await ChangeKeyAsync();
             else if (_world.TimeOfDay >= RenewalTime.Of(Certificate) || _chance.Chance(3000))
                 Store(await _cluster.Handshakes.CallAsync(_process, Caller, target, RenewAsync));
             else
                 await _cluster.Handshakes.CallAsync(_process, Caller, target, (_, shown) => StayAsync(target, shown));
         }
+    }
+
+    private static string NewRequest()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new CertificateRequest("CN=client", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
+    }
+
+    /// <summary>Both steps are repeated until they succeed, because a rotation waits for every key on the list.</summary>
+    private async Task ChangeKeyAsync()
+    {
+        X509Certificate2 old = Certificate;
+        (_csr, HasChangedKey) = (NewRequest(), true);
+        Store(await RepeatAsync(AddAsync));
+        if (await RepeatAsync(RevokeAsync) is null)
+            return;
+        _revoked.Add(old);
+        _world.Reached.Add("key of a client revoked");
+
+        async Task<RevokeRequest> RevokeAsync(ManagedLife life, X509Certificate2 root)
+        {
+            var request = new RevokeRequest { Name = Caller.Name, Key = IssuedList.NameOf(old.PublicKey) };
+            await life.Managed.Services.Keys.RevokeAsync(request, ManagedCluster.AskerOf(life, root), CancellationToken.None);
+            return request;
+        }
+    }
+
+    private async Task<T?> RepeatAsync<T>(Func<ManagedLife, X509Certificate2, Task<T>> call)
+        where T : class
+    {
+        while (!_cluster.IsOver)
+        {
+            if (await _cluster.CallAsync(_process, call) is { } response)
+                return response;
+            await _world.PauseAsync(_process, s_shortest);
+        }
+        return null;
     }
 
     private void Store(CertificateResponse? issued)
@@ -84,8 +131,9 @@ internal sealed class CertifiedClient
         await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = role });
         await ProposeAsync(RequestKind.AuthUserAdd, new AuthUserAddRequest { Name = name, Options = new() { NoPassword = true } });
         await ProposeAsync(RequestKind.AuthUserGrantRole, new AuthUserGrantRoleRequest { User = name, Role = role });
+        Asker asker = ManagedCluster.AskerOf(life, root);
         CertificateResponse issued =
-            await life.Managed.Services.Clients.IssueAsync(new IssueRequest { Name = name, Csr = _csr }, Caller.Address, default);
+            await life.Managed.Services.Clients.IssueAsync(new IssueRequest { Name = name, Csr = _csr }, asker, Caller.Address, default);
         _listedAt = Math.Max(_listedAt, life.Member.AppliedIndex);
         return issued;
 

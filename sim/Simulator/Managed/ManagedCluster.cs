@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
@@ -74,17 +75,21 @@ internal sealed class ManagedCluster
 
     /// <summary>Why a member that was restored from this cluster rejects the last certificate of a client that it has; or null.</summary>
     public string? FindRejectedClient(SimMember restored) => _clients
-        .Where(client => restored.Managed!.Life!.Managed.Gate.HasClient(client.Caller.Name))
+        .Where(client => !client.HasChangedKey && restored.Managed!.Life!.Managed.Gate.HasClient(client.Caller.Name))
         .Select(client => restored.Managed!.Life!.Managed.Gate.WhyRejected(client.Certificate))
         .FirstOrDefault(static why => why is not null);
 
     public void Start()
     {
         _clients.AddRange([new CertifiedClient(0, _world, this), new CertifiedClient(1, _world, this)]);
+        if (SimRandom.For(_world.Plan.Seed, "leavers").Chance(5000))
+            new LeavingAdministrators(_world, this, (process, token, name) => AskAsync(process, token, name, RivalMachine)).Start();
         _process.Soon("rotate", () => _ = RotateAsync());
         _world.At(_world.Plan.Load, "clocks are set", () =>
             _world.Members.ForEach(machine => machine.JumpClock(_world.Began - SimClock.Start - machine.Skew)));
     }
+
+    public static Asker AskerOf(ManagedLife life, X509Certificate2 root) => Asker.Of(life.Member.Auth.Current, "root", root);
 
     /// <summary>As root, from the machine of a member that runs.</summary>
     public Task<T?> CallAsync<T>(SimProcess process, Func<ManagedLife, X509Certificate2, Task<T>> call)
@@ -99,7 +104,9 @@ internal sealed class ManagedCluster
         while (!_world.LoadIsOver)
         {
             await _world.PauseAsync(process, s_pause);
-            if (await CallAsync(process, (life, _) => life.Inviter.InviteAsync(invite, CancellationToken.None)) is not { Token: var token })
+            InviteResponse? invited =
+                await CallAsync(process, (life, root) => life.Inviter.InviteAsync(invite, AskerOf(life, root), default));
+            if (invited is not { Token: var token })
                 continue;
             TimeSpan later = _chance.Chance(3000) ? TimeSpan.Zero : _chance.Between(TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(30));
             process.After(later, "rival", () => _ = AskAsync(process, token, invite.Name, RivalMachine));
@@ -182,6 +189,8 @@ internal sealed class ManagedCluster
         }
         foreach (CertifiedClient client in _clients)
             Handshakes.Connect(client.Caller, machine);
+        if (_clients.SelectMany(static client => client.Revoked).Any(old => life.Managed.Gate.WhyRejected(old) is null))
+            _world.Findings.Add("managed: revoked key accepted", $"{machine.Name} accepts a key whose revocation was acknowledged");
         foreach (SimMember gone in _machines.Where(other => life.Member.Cluster.Current.IsRemoved(other.MemberId)))
         {
             X509Certificate2 root = Handshakes.Parse(gone.Managed!.Read(ManagedMachine.Layout.Client.Certificate))[0];

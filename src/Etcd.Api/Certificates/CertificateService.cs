@@ -35,6 +35,17 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         {
             Right = rights.ManageCas, Cost = Costs.Small, Verb = Verbs.RotateCas,
         },
+        new(Service, "Keys", call => RespondAsync(call, ListKeysAsync))
+        {
+            Right = rights.RootAfterCatchingUp,
+            Cost = Costs.Whole(_ => managed?.Keys.ListBytes ?? 0),
+            Verb = Verbs.ListCertificates,
+            OnLearners = true,
+        },
+        new(Service, "Revoke", call => RespondAsync(call, RevokeAsync))
+        {
+            Right = rights.ManageCas, Cost = Costs.Small, Verb = Verbs.RevokeCertificate,
+        },
     ];
 
     /// <summary>A proxy's certificate stands for no user. A renewal checks that the certificate is a present client's.</summary>
@@ -43,8 +54,8 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
 
     private async Task<IMessage> IssueAsync(CertificateServices services, ServerCall call)
     {
-        CertificateResponse response =
-            await services.Clients.IssueAsync(call.Parse(IssueRequest.Parser), call.Connection.RemoteEndPoint, call.CancellationToken);
+        CertificateResponse response = await services.Clients.IssueAsync(
+            call.Parse(IssueRequest.Parser), rights.AskerOf(call), call.Connection.RemoteEndPoint, call.CancellationToken);
         response.Header = headers.Create();
         return response;
     }
@@ -54,6 +65,19 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         CertificateResponse response = await services.Clients.RenewAsync(call.Connection.ClientCertificate, call.CancellationToken);
         response.Header = headers.Create();
         return response;
+    }
+
+    private async Task<IMessage> ListKeysAsync(CertificateServices services, ServerCall call)
+    {
+        KeysResponse response = await services.Keys.ListAsync(call.CancellationToken);
+        response.Header = headers.Create();
+        return response;
+    }
+
+    private async Task<IMessage> RevokeAsync(CertificateServices services, ServerCall call)
+    {
+        await services.Keys.RevokeAsync(call.Parse(RevokeRequest.Parser), rights.AskerOf(call), call.CancellationToken);
+        return new RevokeResponse { Header = headers.Create() };
     }
 
     private async Task<IMessage> RotateAsync(CertificateServices services, ServerCall call)

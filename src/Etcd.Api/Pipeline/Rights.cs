@@ -1,4 +1,5 @@
 using Etcd.Api.Security;
+using Etcd.Enrollment.Access;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
@@ -60,6 +61,13 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         options.IsManaged && call.Connection.ClientCertificate is { } shown && options.WhyCertificateEnded?.Invoke(shown) is { } cause
             ? new(EtcdError.CertificateEnded(cause))
             : right(call);
+
+    /// <summary>Who makes a call that has passed <see cref="ManageCas"/>. While authentication is off, only its certificate names it.
+    /// </summary>
+    internal Asker AskerOf(Call call) => Asker.Of(
+        member.Auth.Current,
+        call.Caller?.Name ?? call.Connection.CommonName ?? "",
+        call.Caller is null or { Proof: Credentials.Certificate } ? call.Connection.ClientCertificate : null);
 
     /// <summary>Rights to all keys that the request names.</summary>
     public Right Keys(RequestOpKind kind)

@@ -20,6 +20,7 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
         Route("List", Verbs.MemberList, async call => WithHeader(await inviter!.Open.ListAsync(call.CancellationToken))),
         Route("Withdraw", Verbs.InvitationWithdraw, async call =>
             WithHeader(await inviter!.Open.WithdrawAsync(call.Parse(WithdrawRequest.Parser).Name, call.CancellationToken))),
+        Route("Review", Verbs.InvitationReview, ReviewAsync),
     ];
 
     private Rpc Route(string method, Verb verb, Func<ServerCall, Task<IMessage>> respond) =>
@@ -32,7 +33,15 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
 
     private async Task<IMessage> InviteAsync(ServerCall call)
     {
-        InviteResponse response = await inviter!.InviteAsync(call.Parse(InviteRequest.Parser), call.CancellationToken);
+        InviteResponse response =
+            await inviter!.InviteAsync(call.Parse(InviteRequest.Parser), rights.AskerOf(call), call.CancellationToken);
+        response.Header = headers.Create(0);
+        return response;
+    }
+
+    private async Task<IMessage> ReviewAsync(ServerCall call)
+    {
+        ReviewResponse response = await inviter!.Open.ReviewAsync(call.Parse(ReviewRequest.Parser), call.CancellationToken);
         response.Header = headers.Create(0);
         return response;
     }

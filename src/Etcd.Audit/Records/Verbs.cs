@@ -53,6 +53,9 @@ public static class Verbs
 
     public static Verb InvitationWithdraw { get; } = Change("invitation.withdraw", [new(1, FieldKind.Text, Detail.Name)]);
 
+    /// <summary>The invitations of former administrators are withdrawn.</summary>
+    public static Verb InvitationReview { get; } = Change("invitation.review", User(1));
+
     /// <summary>A token is used, at the peer port.</summary>
     public static Verb MemberJoin { get; } = Change("member.join");
 
@@ -75,6 +78,10 @@ public static class Verbs
     public static Verb IssueCertificate { get; } = Change("certificate.issue", User(1));
 
     public static Verb RenewCertificate { get; } = Change("certificate.renew");
+
+    public static Verb RevokeCertificate { get; } = Change("certificate.revoke", User(1), new(2, FieldKind.Text, Detail.Name));
+
+    public static Verb ListCertificates { get; } = Read("certificate.list");
 
     /// <summary>One round of <c>etcdctl pki rotate</c>.</summary>
     public static Verb RotateCas { get; } = Change("ca.rotate");

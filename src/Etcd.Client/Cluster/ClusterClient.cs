@@ -39,6 +39,10 @@ public sealed class ClusterClient
     public Task<InvitationsResponse> WithdrawInvitationsAsync(string name, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(InvitationMethods.Withdraw, new WithdrawRequest { Name = name }, Calls.Once, cancellationToken);
 
+    /// <summary>Withdraws the invitations of former administrators, and reports those of one user.</summary>
+    internal Task<ReviewResponse> ReviewInvitationsAsync(ReviewRequest request, CancellationToken cancellationToken) =>
+        _connection.SendAsync(InvitationMethods.Review, request, Calls.Repeatable, cancellationToken);
+
     /// <summary>Makes a learner a voting member.</summary>
     public Task<MemberPromoteResponse> PromoteAsync(ulong memberId, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = memberId }, Calls.Once, cancellationToken);

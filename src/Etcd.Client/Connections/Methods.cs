@@ -54,6 +54,7 @@ internal static class InvitationMethods
         new("/joinpb.Invitations/List", InvitationsResponse.Parser);
     public static readonly GrpcMethod<WithdrawRequest, InvitationsResponse> Withdraw =
         new("/joinpb.Invitations/Withdraw", InvitationsResponse.Parser);
+    public static readonly GrpcMethod<ReviewRequest, ReviewResponse> Review = new("/joinpb.Invitations/Review", ReviewResponse.Parser);
 }
 
 internal static class MaintenanceMethods
@@ -77,6 +78,9 @@ internal static class MaintenanceMethods
         new("/certificatepb.Certificates/Renew", CertificateResponse.Parser);
     public static readonly GrpcMethod<RotateRequest, RotateResponse> RotateCas =
         new("/certificatepb.Certificates/Rotate", RotateResponse.Parser);
+    public static readonly GrpcMethod<KeysRequest, KeysResponse> ClientKeys = new("/certificatepb.Certificates/Keys", KeysResponse.Parser);
+    public static readonly GrpcMethod<RevokeRequest, RevokeResponse> RevokeKey =
+        new("/certificatepb.Certificates/Revoke", RevokeResponse.Parser);
     public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
     public static readonly GrpcMethod<UnfenceRequest, UnfenceResponse> Unfence = new("/archivepb.Archive/Unfence", UnfenceResponse.Parser);

@@ -86,6 +86,14 @@ public sealed class MaintenanceClient
     public Task<CertificateResponse> RenewCertificateAsync(CancellationToken cancellationToken = default) =>
         _connection.SendAsync(MaintenanceMethods.RenewCertificate, new RenewRequest(), Calls.Repeatable, cancellationToken);
 
+    /// <summary>The keys of a managed cluster's clients, with their last use at the member that responds. For root.</summary>
+    internal Task<KeysResponse> ListClientKeysAsync(CancellationToken cancellationToken) =>
+        _connection.SendAsync(MaintenanceMethods.ClientKeys, new KeysRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>Ends every certificate for one key of a client. For root.</summary>
+    internal Task<RevokeResponse> RevokeKeyAsync(string client, string key, CancellationToken cancellationToken) => _connection.SendAsync(
+        MaintenanceMethods.RevokeKey, new RevokeRequest { Name = client, Key = key }, Calls.Repeatable, cancellationToken);
+
     /// <summary>One round of the rotation of a managed cluster's CAs. For root.</summary>
     public Task<RotateResponse> RotateCasAsync(RotateRequest request, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(MaintenanceMethods.RotateCas, request, Calls.Repeatable, cancellationToken);

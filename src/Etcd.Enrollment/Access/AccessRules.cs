@@ -25,8 +25,7 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
             return Absent(holder);
         if (ca == CaKind.Unknown || (ca == CaKind.Kept && (holder.IsClient || holder.MemberId == 0)))
             return Dropped;
-        // What a CA from before the list has issued is not on it. That excuse ends when its key is reported stolen.
-        bool mayBeUnlisted = ca is CaKind.Early or CaKind.Adopted && List.StolenGeneration == 0;
+        bool mayBeUnlisted = MayBeUnlisted(ca);
         if (holder is { MemberId: 0, Generation.Length: 0 })
         {
             // Without a name it stands for no user, and its caller needs a password.
@@ -36,6 +35,7 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
         }
         return Own?.Has(shown) == true ? null
             : !Exists(holder) ? Absent(holder)
+            : List.IsRevoked(holder, shown.Key) ? $"its key {shown.Key} was revoked; a new key comes from: etcdctl client add NAME"
             : List.Allows(holder, shown.Key) || (mayBeUnlisted && holder.Generation.Length > 0) ? null
             : Unlisted(shown);
     }
@@ -62,6 +62,9 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
             return Cluster.Members.Any(member => !KeysOf(member.Id).Any()) ? null : "it is not the certificate of a member";
         return !Exists(holder) ? Absent(holder) : KeysOf(holder.MemberId).Any() ? Unlisted(shown) : null;
     }
+
+    /// <summary>What a CA from before the list has issued is not on it. That excuse ends when its key is reported stolen.</summary>
+    public bool MayBeUnlisted(CaKind ca) => ca is CaKind.Early or CaKind.Adopted && List.StolenGeneration == 0;
 
     private bool Exists(Holder holder) => holder.Generation.Length > 0 ? HasClient(holder) : Cluster.Find(holder.MemberId) is not null;
 

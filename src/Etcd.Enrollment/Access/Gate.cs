@@ -20,7 +20,12 @@ public sealed class Gate : IDisposable
     /// <c>member remove</c> may be on its way to the removed member's own etcdctl.</summary>
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A connection with a revoked key takes no new requests at once, and gets this long for those under way. A program that
+    /// has a new key in its files then moves to it without a failed request.</summary>
+    private static readonly TimeSpan s_revocationGrace = TimeSpan.FromSeconds(1);
+
     private readonly IMember _member;
+    private readonly TimeProvider _clock;
     private readonly CertificateKeeper _keeper;
     private readonly ReplicatedList _list;
     private readonly Logger _log;
@@ -29,14 +34,18 @@ public sealed class Gate : IDisposable
     private volatile Issuers? _issuers;
     private (AuthView? Auth, ClusterView? Cluster, ClusterAuthority? Authority) _seen;
     private HashSet<Credential> _endedAtLastLook = [];
+    private Task _revokedClosed = Task.CompletedTask;
 
-    public Gate(IMember member, CertificateKeeper keeper, ReplicatedList list, Logger log)
+    public Gate(IMember member, CertificateKeeper keeper, ReplicatedList list, TimeProvider clock, Logger log)
     {
-        (_member, _keeper, _list, _log) = (member, keeper, list, log);
-        member.Auth.Changed += CloseRemovedClients;
+        (_member, _keeper, _list, _clock, _log) = (member, keeper, list, clock, log);
+        member.Auth.Changed += CloseEndedClients;
     }
 
     internal IEnumerable<ClientRole> Clients => ReplicatedList.ClientsIn(_member.Auth.Current);
+
+    /// <summary>Whether some CA is older than the list, so that a client's key counts without being on it.</summary>
+    internal bool AcceptsUnlisted => _keeper.Authority?.Trusted.Any(set => Rules.MayBeUnlisted(set.Kind)) ?? true;
 
     private AccessRules Rules => new(_list.Current, _member.Cluster.Current, HasClient)
     {
@@ -50,6 +59,13 @@ public sealed class Gate : IDisposable
         holder.Generation.Length > 0 ? !HasClient(holder) : holder.MemberId != 0 && _member.Cluster.Current.Find(holder.MemberId) is null;
 
     public bool HasClient(string name) => Clients.Any(client => client.Client == name);
+
+    /// <summary>Completes when the connections are closed whose keys this member knows to be revoked.</summary>
+    internal Task WaitUntilRevokedAreClosedAsync(CancellationToken cancellationToken)
+    {
+        lock (_lock)
+            return _revokedClosed.WaitAsync(cancellationToken);
+    }
 
     /// <summary>Null for a certificate that may connect to the client port.</summary>
     public string? WhyRejected(X509Certificate2 certificate) => WhyRejected(Credential.Of(certificate));
@@ -70,11 +86,12 @@ public sealed class Gate : IDisposable
     public ulong RemovedMemberOf(X509Certificate2 certificate) =>
         Credential.Of(certificate).Holder.MemberId is var id && _member.Cluster.Current.IsRemoved(id) ? id : 0;
 
+    /// <param name="drain">Makes the connection take no new requests. Is called, on the thread pool, when its key is revoked.</param>
     /// <param name="close">Is called, on the thread pool, when the certificate no longer counts.</param>
     /// <returns>To be disposed of when the connection ends; null if the certificate has ended during the handshake.</returns>
-    public IDisposable? Watch(X509Certificate2 certificate, Action close)
+    public IDisposable? Watch(X509Certificate2 certificate, Action drain, Action close)
     {
-        var connection = new Connection(this, Credential.Of(certificate), close);
+        var connection = new Connection(this, Credential.Of(certificate), drain, close);
         lock (_lock)
         {
             if (WhyRejected(connection.Credential) is not null)
@@ -86,7 +103,7 @@ public sealed class Gate : IDisposable
         return connection;
     }
 
-    public void Dispose() => _member.Auth.Changed -= CloseRemovedClients;
+    public void Dispose() => _member.Auth.Changed -= CloseEndedClients;
 
     /// <summary>Starts the job that closes the connections of certificates that no longer count.</summary>
     public void Start(Lifetime owner, Jobs jobs) => jobs.Every(owner, s_look, "connections of revoked certificates", _ =>
@@ -109,10 +126,26 @@ public sealed class Gate : IDisposable
         return issuers.KindOf(issuer);
     }
 
-    private void CloseRemovedClients()
+    private void CloseEndedClients()
     {
         lock (_lock)
+        {
             Close(_open.Keys.Where(shown => shown.Holder.Generation.Length > 0 && !HasClient(shown.Holder)), "the client was removed");
+            foreach (Credential revoked in _open.Keys.Where(shown => _list.Current.IsRevoked(shown.Holder, shown.Key)).ToArray())
+            {
+                _open.Remove(revoked, out HashSet<Connection>? connections);
+                _revokedClosed = Task.WhenAll(_revokedClosed, DrainAndCloseAsync(revoked, connections!));
+            }
+        }
+    }
+
+    private async Task DrainAndCloseAsync(Credential credential, HashSet<Connection> connections)
+    {
+        await Task.Yield(); // The caller is the apply thread.
+        foreach (Connection connection in connections)
+            connection.Drain();
+        await Task.Delay(s_revocationGrace, _clock);
+        await CloseAsync(credential, connections, $"the key {credential.Key} was revoked");
     }
 
     private void Look()
@@ -174,9 +207,11 @@ public sealed class Gate : IDisposable
             : _kinds.Where(ca => ca.Key.Fits(issuer)).Select(static ca => ca.Value).FirstOrDefault(_ofOthers);
     }
 
-    private sealed class Connection(Gate owner, Credential credential, Action close) : IDisposable
+    private sealed class Connection(Gate owner, Credential credential, Action drain, Action close) : IDisposable
     {
         public Credential Credential => credential;
+
+        public void Drain() => drain();
 
         public void Close() => close();
 

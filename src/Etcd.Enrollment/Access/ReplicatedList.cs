@@ -32,6 +32,8 @@ public sealed class ReplicatedList(IMember member)
     internal static IEnumerable<ClientRole> ClientsIn(AuthView auth) =>
         auth.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
 
+    internal static IEnumerable<string> AdministratorsIn(AuthView auth) => auth.Users.Keys.Where(user => auth.HasRole(user, "root"));
+
     internal static IEnumerable<string> LinesIn(AuthView auth) =>
         auth.Roles.GetValueOrDefault(IssuedList.RoleName)?.KeyPermission.Select(static line => line.Key.ToStringUtf8()) ?? [];
 

@@ -39,6 +39,7 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
             ClientRoles = { ReplicatedList.ClientsIn(auth).Select(static role => role.Name).Order(StringComparer.Ordinal) },
             List = { ReplicatedList.LinesIn(auth) },
             Users = { auth.Users.Keys.Order(StringComparer.Ordinal) },
+            Administrators = { ReplicatedList.AdministratorsIn(auth) },
             CaLineage = CaNames.LineageOf(ca),
             PeerCaGeneration = authority.Current.HasNewerPeerCa ? authority.Current.Generation : 0,
         }.ToByteArray();

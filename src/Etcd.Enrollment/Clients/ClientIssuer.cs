@@ -23,7 +23,8 @@ public sealed class ClientIssuer(
 
     /// <summary>For a caller that is root.</summary>
     /// <exception cref="PkiException">There is no such client, or the CSR or the CA cannot be used.</exception>
-    public async Task<CertificateResponse> IssueAsync(IssueRequest request, EndPoint? from, CancellationToken cancellationToken)
+    public async Task<CertificateResponse> IssueAsync(
+        IssueRequest request, Asker asker, EndPoint? from, CancellationToken cancellationToken)
     {
         await member.ReadBarrierAsync(cancellationToken);
         CheckNotStolen();
@@ -45,8 +46,15 @@ public sealed class ClientIssuer(
         string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, holder, []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         ListEntry entry = EntryOf(certificate);
+        if (list.Current.IsRevoked(holder, entry.Value))
+            throw new PkiException($"the key {entry.Value} of {role.Client} was revoked", "make a new key");
         bool isNewKey = !list.Current.Has(entry);
+        var origin = new KeyOrigin(holder, entry.Value, asker, clock.GetUtcNow().ToUnixTimeMilliseconds());
+        await RecordAsync(origin, isNewKey, cancellationToken);
         await list.AddAsync(entry, cancellationToken);
+        // Whoever removes the asker from now on sees this key. An earlier removal has not, so the asker gets no certificate.
+        if (asker.HasLeft(member.Auth.Current, list.Current))
+            throw new EtcdException(EtcdError.PermissionDenied);
         await list.RemoveAsync(list.Current.Of(entry.Owner).Where(static other => other.Value == IssuedList.NoKey), cancellationToken);
         // A new key has no earlier certificate that a rotation would have to wait for.
         if (isNewKey)
@@ -81,14 +89,30 @@ public sealed class ClientIssuer(
 
     /// <summary>Its client's certificates for other keys stop working.</summary>
     /// <exception cref="EtcdException">There is no quorum.</exception>
-    internal Task EndOtherKeysAsync(X509Certificate2 certificate, CancellationToken cancellationToken) =>
-        list.SetAsync(EntryOf(certificate), cancellationToken);
+    internal async Task EndOtherKeysAsync(X509Certificate2 certificate, CancellationToken cancellationToken)
+    {
+        ListEntry kept = EntryOf(certificate);
+        await list.SetAsync(kept, cancellationToken);
+        IEnumerable<KeyOrigin> others =
+            KeyOrigin.In(list.Current).Where(origin => IssuedList.OwnerOf(origin.Client) == kept.Owner && origin.Key != kept.Value);
+        await list.RemoveAsync(others.Select(static origin => origin.Line), cancellationToken);
+    }
 
     /// <summary>It is where its client reads it, so a rotation need not wait for a connection with it.</summary>
-    internal void NoteStored(X509Certificate2 certificate) => visits.Begin(certificate, from: null).Dispose();
+    internal void NoteStored(X509Certificate2 certificate) => visits.NoteStored(certificate);
 
     private static ListEntry EntryOf(X509Certificate2 certificate) =>
         new(IssuedList.OwnerOf(Holder.Of(certificate)), IssuedList.NameOf(certificate.PublicKey));
+
+    /// <summary>Keeps the earlier askers for the key, also an unknown one: each of them may still have a copy.</summary>
+    private async Task RecordAsync(KeyOrigin origin, bool isNewKey, CancellationToken cancellationToken)
+    {
+        KeyOrigin[] earlier = [.. KeyOrigin.Of(list.Current, origin.Client, origin.Key)];
+        if (!isNewKey && earlier.Length == 0)
+            await list.AddAsync((origin with { Asker = null }).Line, cancellationToken);
+        if (!earlier.Any(one => one.Asker == origin.Asker))
+            await list.AddAsync(origin.Line, cancellationToken);
+    }
 
     /// <summary>A key that an earlier release has certified gets on the list at its next renewal with a quorum.</summary>
     private async Task TryListAsync(ListEntry entry, CancellationToken cancellationToken)

@@ -33,19 +33,10 @@ public sealed class VisitLog(TimeProvider clock)
     /// <returns>To be disposed of when the connection ends.</returns>
     public IDisposable Begin(X509Certificate2 certificate, EndPoint? from, Action? drain = null, Action? close = null)
     {
-        string address = from is IPEndPoint { Address: var ip } ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString() : "local";
-        var shown = Credential.Of(certificate);
-        var visitor = new Visitor(shown.Holder, address, shown.Issuer, shown.Key);
-        DateTimeOffset issued = RenewalTime.IssuedAt(certificate), end = certificate.End();
+        (Visitor visitor, DateTimeOffset issued, DateTimeOffset end) = Read(certificate, from);
         lock (_lock)
         {
-            if (!_visits.TryGetValue(visitor, out Visit? visit))
-            {
-                MakeRoom();
-                _visits[visitor] = visit = new Visit();
-            }
-            (visit.Began, visit.NotAfter, visit.OverdueAt) = (clock.GetTimestamp(), end, issued + (end - issued) * OverdueShare);
-            visit.IsOnlyIssued = false;
+            Visit visit = Note(visitor, issued, end);
             var connection = new Connection(this, visit, drain, close);
             visit.Open.Add(connection);
             return connection;
@@ -56,10 +47,40 @@ public sealed class VisitLog(TimeProvider clock)
     /// machine on which root has asked for it may never connect with it.</summary>
     internal void NoteIssued(X509Certificate2 certificate, EndPoint? from)
     {
+        (Visitor visitor, DateTimeOffset issued, DateTimeOffset end) = Read(certificate, from);
+        lock (_lock)
+            Note(visitor, issued, end).IsOnlyIssued = true;
+    }
+
+    /// <summary>Notes a certificate that is where its client reads it. For a rotation that is as good as a connection.</summary>
+    internal void NoteStored(X509Certificate2 certificate)
+    {
+        (Visitor visitor, DateTimeOffset issued, DateTimeOffset end) = Read(certificate, from: null);
+        lock (_lock)
+            Note(visitor, issued, end);
+    }
+
+    /// <summary>Drops the visits of revoked keys, which neither a rotation nor a renewal has to wait for.</summary>
+    internal void ForgetRevoked(IssuedList list)
+    {
         lock (_lock)
         {
-            using var connection = (Connection)Begin(certificate, from);
-            connection.Visit.IsOnlyIssued = true;
+            foreach (Visitor visitor in _visits.Keys.Where(one => list.IsRevoked(one.Holder, one.Key)).ToArray())
+                _visits.Remove(visitor);
+        }
+    }
+
+    /// <summary>One row for each key of a client that has connected.</summary>
+    internal KeyUse[] Uses()
+    {
+        DateTimeOffset now = clock.GetUtcNow();
+        lock (_lock)
+        {
+            return [.. _visits.Where(static row => row.Key.Holder.Generation.Length > 0 && (row.Value.Open.Count > 0 || row.Value.HasEnded))
+                .Select(row => new KeyUse(
+                    row.Key.Holder with { IsProxy = false }, row.Key.Key,
+                    row.Value.Open.Count > 0 ? now : now - clock.GetElapsedTime(row.Value.Ended), row.Value.Open.Count > 0))
+                .OrderByDescending(static use => (use.IsOpen, use.Time)).DistinctBy(static use => (use.Client, use.Key))];
         }
     }
 
@@ -138,6 +159,26 @@ public sealed class VisitLog(TimeProvider clock)
             connection.Drain();
     }
 
+    private static (Visitor Visitor, DateTimeOffset Issued, DateTimeOffset End) Read(X509Certificate2 certificate, EndPoint? from)
+    {
+        string address = from is IPEndPoint { Address: var ip } ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString() : "local";
+        var shown = Credential.Of(certificate);
+        return (new Visitor(shown.Holder, address, shown.Issuer, shown.Key), RenewalTime.IssuedAt(certificate), certificate.End());
+    }
+
+    /// <summary>Under the lock.</summary>
+    private Visit Note(Visitor visitor, DateTimeOffset issued, DateTimeOffset end)
+    {
+        if (!_visits.TryGetValue(visitor, out Visit? visit))
+        {
+            MakeRoom();
+            _visits[visitor] = visit = new Visit();
+        }
+        (visit.Began, visit.NotAfter, visit.OverdueAt) = (clock.GetTimestamp(), end, issued + (end - issued) * OverdueShare);
+        visit.IsOnlyIssued = false;
+        return visit;
+    }
+
     // A pod that has gone must not be reported for the certificate that it had.
     private bool IsUsedAfterItWasOverdue(Visit visit, DateTimeOffset now) =>
         clock.GetElapsedTime(visit.Began) is var age && age < Recent && now - age > visit.OverdueAt;
@@ -163,6 +204,9 @@ public sealed class VisitLog(TimeProvider clock)
 
         public bool IsOnlyIssued { get; set; }
 
+        /// <summary>A connection has ended, at <see cref="Ended"/>.</summary>
+        public bool HasEnded { get; set; }
+
         public long Ended { get; set; }
 
         public long Began { get; set; }
@@ -175,8 +219,6 @@ public sealed class VisitLog(TimeProvider clock)
     private sealed class Connection(VisitLog log, Visit visit, Action? drain, Action? close) : IDisposable
     {
         private ITimer? _deadline;
-
-        public Visit Visit => visit;
 
         public void Drain()
         {
@@ -194,7 +236,7 @@ public sealed class VisitLog(TimeProvider clock)
             lock (log._lock)
             {
                 visit.Open.Remove(this);
-                visit.Ended = log.Clock.GetTimestamp();
+                (visit.Ended, visit.HasEnded) = (log.Clock.GetTimestamp(), true);
                 _deadline?.Dispose();
             }
         }

@@ -155,8 +155,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             throw new JoinException("this member has not added a learner for the caller", "ask another member", Outcome.Unavailable);
         await AnnounceAsync(call);
         // This comes before the removal, which may take effect although it times out.
-        if (!InvitationEntry.HasWithdrawal(_list.Current, invitation.MemberId))
-            await ReserveAsync(invitation.FollowUp(), request);
+        if (!_inviter.Open.HasEnded(invitation.MemberId))
+            await ReserveAsync(invitation.FollowUp(), InvitationOrigin.AskerOf(_list.Current, invitation.MemberId), request);
         try
         {
             await member.ChangeMembershipAsync(new(MembershipAction.Remove, call.MemberId, []), CancellationToken.None);
@@ -171,10 +171,10 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     }
 
     /// <summary>Keeps a follow-up for this caller alone. It is recorded like any invitation, so an operator can withdraw it.</summary>
-    private async Task ReserveAsync(Invitation followUp, JoinRequest request)
+    private async Task ReserveAsync(Invitation followUp, Asker? asker, JoinRequest request)
     {
         var entry = new InvitationEntry(followUp.Name, followUp.MemberId, followUp.Expires.ToUnixTimeMilliseconds(), followUp.ClusterId);
-        await _inviter.Open.RecordAsync(entry, CancellationToken.None);
+        await _inviter.Open.RecordAsync(entry, asker, CancellationToken.None);
         _attempts[followUp.MemberId] = HashOf(request);
     }
 
@@ -257,7 +257,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
 
     private void CheckNotWithdrawn(Invitation invitation)
     {
-        if (InvitationEntry.HasWithdrawal(_list.Current, invitation.MemberId))
+        if (_inviter.Open.HasEnded(invitation.MemberId))
             throw new JoinException("the invitation was withdrawn", InviteAgain(invitation.Name), Outcome.Expired);
     }
 

@@ -57,6 +57,9 @@ internal sealed record Invitation(
 
     public static bool IsIdOf(string name, ulong memberId) => memberId >> 40 << 40 == NameBits(name);
 
+    /// <summary>One in 256 of the other ids looks the same.</summary>
+    public static bool IsIdOfJoin(ulong memberId) => (byte)memberId == JoinKind;
+
     /// <param name="name">Null for a member that has not started.</param>
     public static bool IsIdOfRejoin(string? name, ulong memberId) =>
         (byte)memberId == RejoinKind && (name is null || IsIdOf(name, memberId));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
+using Etcd.Store.Auth;
 using Etcd.Store.Membership;
 
 namespace Etcd.Enrollment.Joining;
@@ -18,9 +19,14 @@ internal sealed record InvitationEntry(string Name, ulong MemberId, long Expires
 
     public static bool HasWithdrawal(IssuedList list, ulong memberId) => list.Of($"{Withdrawn}:{memberId:x}").Any();
 
-    public bool IsUsed(ClusterView cluster) => cluster.Find(MemberId) is not null || cluster.IsRemoved(MemberId);
+    /// <summary>A token ends with its inviter's right, before the leader has recorded the withdrawal.</summary>
+    public static bool HasEnded(IssuedList list, AuthView auth, ulong memberId) =>
+        HasWithdrawal(list, memberId) || InvitationOrigin.AskerOf(list, memberId)?.HasLeft(auth, list) == true;
 
-    public IssuedInvitation ToMessage() => new() { Name = Name, MemberId = MemberId, Expires = Expires };
+    public bool IsUsed(ClusterView cluster) => cluster.WasAdded(MemberId);
+
+    public IssuedInvitation ToMessage(IssuedList list) =>
+        new() { Name = Name, MemberId = MemberId, Expires = Expires, Inviter = InvitationOrigin.AskerOf(list, MemberId)?.User ?? "" };
 
     private static InvitationEntry? Parse(ListEntry line) =>
         line.Owner.Split(':') is [var kind and (Invited or Withdrawn), var member]

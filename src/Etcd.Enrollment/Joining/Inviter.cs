@@ -1,4 +1,5 @@
 using Etcd.Cryptography;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -30,7 +31,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
 
     /// <exception cref="JoinException">The name is taken or unfit, or the cluster has no quorum.</exception>
     /// <exception cref="PkiException">The CAs cannot be read.</exception>
-    public async Task<InviteResponse> InviteAsync(InviteRequest request, CancellationToken cancellationToken)
+    public async Task<InviteResponse> InviteAsync(InviteRequest request, Asker asker, CancellationToken cancellationToken)
     {
         MemberPlan.CheckName(request.Name);
         if (request.TtlMs < 0 || request.TtlMs > s_longestTtl.TotalMilliseconds)
@@ -43,7 +44,8 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         DateTimeOffset expires = clock.GetUtcNow() + ttl;
         string token = await SignAsync(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false);
         var made = Invitation.Parse(token);
-        await Open.RecordAsync(new(request.Name, made.MemberId, expires.ToUnixTimeMilliseconds(), made.ClusterId), cancellationToken);
+        var entry = new InvitationEntry(request.Name, made.MemberId, expires.ToUnixTimeMilliseconds(), made.ClusterId);
+        await Open.RecordAsync(entry, asker, cancellationToken);
         return new InviteResponse
         {
             Token = token,

@@ -99,11 +99,12 @@ internal static class CertificateHealth
                 Fix = "with each one's settings, run etcdctl client renew; for one that has ended, etcdctl client add NAME",
             };
         }
-        string[] keyless = [.. list.Entries.Where(static entry => entry.Value == IssuedList.NoKey)
+        string[] keyless = [.. list.Entries.Where(entry => entry.Value == IssuedList.NoKey && list.Of(entry.Owner).Count() == 1)
             .Select(static entry => IssuedList.HolderOf(entry.Owner)?.Name).OfType<string>()];
         if (keyless.Length > 0)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "has clients without a certificate since a rotation for stolen keys")
+            yield return new HealthProblem(
+                HealthLevel.Warning, "has clients without a key since a revocation or a rotation for stolen keys")
             {
                 Cause = string.Join(", ", keyless),
                 Fix = "for each one that you know, run etcdctl client add NAME; for the others, etcdctl client remove NAME",

@@ -68,10 +68,16 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
 
     internal bool HasCompanyExpired => _authority?.SignerOf(EtcdRole.Server).Company?.End < clock.GetUtcNow();
 
+    internal ManagedFiles Files => files.Files;
+
     internal IEnumerable<string> ServerHosts => files.Server.ChosenHosts;
 
     /// <summary>Those of <see cref="ServerHosts"/> that the company's name constraints forbid, as of the last check.</summary>
     internal string[] ForbiddenHosts { get; private set; } = [];
+
+    /// <summary>A path in the folder of the peer certificate, to which the member can write.</summary>
+    internal string PathBesideCertificates(string name) =>
+        Path.Combine(Path.GetDirectoryName(Path.GetFullPath(files.Peer.CertificateFile))!, name);
 
     /// <summary>Checks at once, and at every <see cref="Interval"/>. To be called before the member starts: a start may wait for longer
     /// than a certificate is valid, and needs one to be repaired.</summary>

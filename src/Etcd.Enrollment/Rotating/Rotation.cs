@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
+using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.FailPoints;
 using Etcd.Pki.Errors;
@@ -136,6 +137,11 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
                 string owner = IssuedList.OwnerOf(Holder.Client(client.Client, client.Generation));
                 await list.SetAsync(new ListEntry(owner, IssuedList.NoKey), cancellationToken);
             }
+            await list.RemoveAsync(KeyOrigin.In(list.Current).Select(static origin => origin.Line), cancellationToken);
+            IEnumerable<ulong> joined = InvitationOrigin.In(list.Current).Where(static origin => origin.IsAdmitted)
+                .Select(static origin => origin.MemberId).Concat(InvitationOrigin.FindUnrecorded(list.Current, member.Cluster.Current));
+            foreach (ulong id in joined)
+                await list.SetAsync(InvitationOrigin.SettlementOf(id), cancellationToken);
             await list.RemoveAsync(list.Current.Of(IssuedList.Stolen), cancellationToken);
         }
         await list.RemoveAsync(list.Current.Of(IssuedList.Cas), cancellationToken);

@@ -10,13 +10,23 @@ public static class PlainKeyNotes
 {
     private const string Prefix = "plain-copy-", SealedRootKey = "client-key.sealed", PackagedFolder = "/etc/etcd/client";
 
+    /// <summary>Whether this machine has a sealed member, and a key in that folder would be on a disk.</summary>
+    /// <param name="ownKey">The key that the command acts with, which may be that member's key for root; empty for none.</param>
+    /// <param name="folder">It need not exist yet.</param>
+    public static bool WouldExpose(string ownKey, string folder)
+    {
+        string existing = Path.GetFullPath(folder);
+        while (!Directory.Exists(existing) && Path.GetDirectoryName(existing) is { } parent)
+            existing = parent;
+        return FindSealedFolder(ownKey) is not null && !MemoryFiles.Has(existing);
+    }
+
     /// <summary>Leaves a note for each key that is on a disk, if this machine has a sealed member.</summary>
     /// <param name="ownKey">The key that the command acts with, which may be that member's key for root; empty for none.</param>
     /// <returns>A warning for the operator; null if there is no cause for one.</returns>
     public static string? Add(string ownKey, IEnumerable<string> keyFiles)
     {
-        string? folder = new[] { Path.GetDirectoryName(ownKey), PackagedFolder }
-            .FirstOrDefault(static one => one is not null && File.Exists(Path.Combine(one, SealedRootKey)));
+        string? folder = FindSealedFolder(ownKey);
         string[] keys = [.. keyFiles.Where(static path => File.Exists(path) && !MemoryFiles.Has(path)).Select(Path.GetFullPath)];
         if (folder is null || keys.Length == 0)
             return null;
@@ -30,6 +40,9 @@ public static class PlainKeyNotes
     }
 
     public static bool IsNote(string path) => Path.GetFileName(path).StartsWith(Prefix, StringComparison.Ordinal);
+
+    private static string? FindSealedFolder(string ownKey) => new[] { Path.GetDirectoryName(ownKey), PackagedFolder }
+        .FirstOrDefault(static one => one is not null && File.Exists(Path.Combine(one, SealedRootKey)));
 
     /// <returns>The note's path; null if this user may not write there.</returns>
     private static string? TryWrite(string folder, string key)

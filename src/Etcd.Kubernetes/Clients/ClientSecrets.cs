@@ -18,7 +18,7 @@ namespace Etcd.Kubernetes.Clients;
 /// <summary>Does for the Secret of a declared client what <c>etcdctl client add</c> and <c>client renew</c> do for a folder.
 /// One caller at a time.</summary>
 /// <remarks>A client's other keys end when its Secret is deleted, moves, or is given a key that the cluster does not accept. A Secret that
-/// is only empty ends nothing, because Helm and Argo CD empty it whenever they replace it.</remarks>
+/// is only empty ends nothing, because Helm and Argo CD empty it whenever they replace it. Nor does one whose key was revoked.</remarks>
 internal sealed class ClientSecrets(ManagedMember managed, ReplicatedList list, StatefulSet set, TimeProvider clock, Logger log)
 {
     // The names that cert-manager uses, so that a client's pod works with either.
@@ -79,7 +79,7 @@ internal sealed class ClientSecrets(ManagedMember managed, ReplicatedList list, 
         KubernetesData source = secret.IsEmpty && last.Uid == data.Uid ? last : data;
         using X509Certificate2? present = ReadAccepted(source, client, authority);
         if (present is null)
-            return await IssueAsync(client, secret, endsOtherKeys: !secret.IsEmpty, cancellationToken);
+            return await IssueAsync(client, secret, endsOtherKeys: !secret.IsEmpty && !IsRevoked(client, data[KeyKey]), cancellationToken);
         bool lacksOwner = secret.Home.Namespace != set.Kubernetes!.Namespace && data[SecretOwners.Key].Length == 0;
         if (!secret.IsEmpty && !lacksOwner && !IsDue(present, authority) && data[TrustKey] == authority.ClientBundle)
         {
@@ -94,8 +94,9 @@ internal sealed class ClientSecrets(ManagedMember managed, ReplicatedList list, 
 
     private async Task<KubernetesData> IssueAsync(ClientRole client, Secret secret, bool endsOtherKeys, CancellationToken cancellationToken)
     {
-        string key = _unsavedKeys.GetValueOrDefault(client) ?? NewKey(client);
-        CertificateResponse issued = await managed.Services.Clients.IssueAsync(RequestFor(client, key), from: null, cancellationToken);
+        string key = _unsavedKeys.GetValueOrDefault(client) is { } unsaved && !IsRevoked(client, unsaved) ? unsaved : NewKey(client);
+        CertificateResponse issued =
+            await managed.Services.Clients.IssueAsync(RequestFor(client, key), Asker.Cluster, from: null, cancellationToken);
         if (endsOtherKeys)
         {
             using X509Certificate2 certificate = CertificateReader.ReadOne(issued.Certificate);
@@ -142,6 +143,20 @@ internal sealed class ClientSecrets(ManagedMember managed, ReplicatedList list, 
             Name = client.Client,
             Csr = CsrBuilder.Create(new RequestSpec { CommonName = client.Client }, key, PkiLog.Silent),
         };
+    }
+
+    private bool IsRevoked(ClientRole client, string keyPem)
+    {
+        try
+        {
+            using PrivateKey key = PrivateKeyReader.Read(keyPem);
+            string name = IssuedList.NameOf(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _));
+            return list.Current.IsRevoked(Holder.Client(client.Client, client.Generation), name);
+        }
+        catch (PkiException)
+        {
+            return false;
+        }
     }
 
     private string NewKey(ClientRole client)

@@ -15,7 +15,8 @@ internal static class PassedMethods
         (Auth, ["AuthStatus", "Authenticate", "UserGet", "UserList", "RoleGet", "RoleList"]),
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
-        ("joinpb.Invitations", ["Invite", "List", "Withdraw"]),
+        ("joinpb.Invitations", ["Invite", "List", "Withdraw", "Review"]),
+        ("certificatepb.Certificates", ["Keys"]),
         ("encryptionpb.Encryption", ["Status"]),
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),
@@ -33,7 +34,7 @@ internal static class PassedMethods
         (Election, ["Campaign", "Proclaim", "Resign"]),
         ("encryptionpb.Encryption", ["Rotate"]),
         ("archivepb.Archive", ["Unfence"]),
-        ("certificatepb.Certificates", ["Issue", "Renew", "Rotate"]),
+        ("certificatepb.Certificates", ["Issue", "Renew", "Rotate", "Revoke"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_streams = [(Maintenance, ["Snapshot"]), (Election, ["Observe"])];

@@ -106,6 +106,9 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         List<string> ended = [];
         if (LaterClients.FindRemoved(used.Users, used.ClientRoles, later.Users, later.ClientRoles) is [_, ..] removed)
             ended.Add($"a later one lacks {string.Join(", ", removed)}: if you have removed them, run `etcdctl client remove` again");
+        string[] revocations = LaterClients.FindRevocations(
+            (used.Administrators, used.ClientRoles, used.List), (later.Administrators, later.Users, later.List));
+        ended.AddRange(revocations.Select(static command => $"a later one has ended a right: run `{command}` again"));
         if (later.CaPin != used.CaPin || later.PeerCaGeneration != used.PeerCaGeneration)
             ended.Add("a later one has newer CAs: run `etcdctl pki rotate` again");
         return ended.Count > 0 ? string.Join("; ", ended) : null;

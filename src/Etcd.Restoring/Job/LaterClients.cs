@@ -14,6 +14,9 @@ namespace Etcd.Restoring.Job;
 /// <param name="Checksum">Identifies the changes that were made to the restored users and roles; null if none were needed.</param>
 internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList<string> Added, uint? Checksum)
 {
+    /// <summary>The users that have lost the role root since. They do not get it back.</summary>
+    public IReadOnlyList<string> Demoted { get; private init; } = [];
+
     /// <summary>Removes the users that the cluster has removed since, and gives the others the keys that they had last.</summary>
     /// <param name="restored">Of a member that has not started yet.</param>
     /// <param name="own">The last set-up of the restored timeline, if the newest is another's. Its removals count too, because a later
@@ -30,29 +33,51 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
             [.. auth.Users.Keys.Except(newest.Users.Intersect(own.Users)).Except(["root"]).Union(NamesOf(then.Except(last)))];
         string[] added = NamesOf(last.Except(then));
         IEnumerable<Permission> lines = auth.Roles.GetValueOrDefault(IssuedList.RoleName)?.KeyPermission ?? [];
-        if (removed.Length == 0 && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(newest.List))
+        string[] administrators = [.. auth.Users.Keys.Except(removed).Where(user => auth.HasRole(user, "root"))];
+        string[] demoted = [.. FindDemoted(administrators, newest.Administrators).Union(FindDemoted(administrators, own.Administrators))];
+        string[] list = [.. newest.List.Union(
+            IssuedList.From(own.List).Revocations.Select(static one => IssuedList.RevocationOf(one.Client, one.Key).Text))];
+        if (removed.Length + demoted.Length == 0 && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(list))
             return new LaterClients([], added, Checksum: null);
         foreach (string user in removed)
             restored.DeleteUser(user);
+        foreach (string user in demoted)
+            restored.RevokeRole(user, "root");
         foreach (ClientRole role in then.Except(last))
             restored.DeleteRole(role.Name);
         // The first leader removes the lines of members and clients that do not exist.
         restored.DeleteRole(IssuedList.RoleName);
         restored.AddRole(IssuedList.RoleName);
-        foreach (string line in newest.List)
+        foreach (string line in list)
         {
             restored.GrantPermission(
                 IssuedList.RoleName, new Permission { PermType = Permission.Types.Type.Read, Key = ByteString.CopyFromUtf8(line) });
         }
-        IEnumerable<string> changes = removed.Order(StringComparer.Ordinal).Concat(NamesOf(then.Except(last))).Concat(newest.List);
+        IEnumerable<string> changes = [.. removed.Order(StringComparer.Ordinal), .. NamesOf(then.Except(last)), .. list, .. demoted];
         uint checksum = Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', changes)));
-        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum);
+        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum) { Demoted = demoted };
     }
 
     /// <summary>The users that a later state lacks, and the clients whose certificates it no longer accepts.</summary>
     public static string[] FindRemoved(
         IEnumerable<string> users, IEnumerable<string> roles, IEnumerable<string> laterUsers, IEnumerable<string> laterRoles) =>
         [.. NamesOf(roles.Except(laterRoles).Select(ClientRole.Parse).OfType<ClientRole>()).Union(users.Except(laterUsers))];
+
+    /// <summary>The commands that end again what a later state has ended, for users that it still has.</summary>
+    public static string[] FindRevocations(
+        (IEnumerable<string> Administrators, IEnumerable<string> Roles, IEnumerable<string> List) restored,
+        (IReadOnlyList<string> Administrators, IEnumerable<string> Users, IEnumerable<string> List) later) =>
+    [
+        .. FindDemoted(restored.Administrators.Intersect(later.Users), later.Administrators)
+            .Select(static user => $"etcdctl user revoke-role {PosixShell.Quote(user)} root"),
+        .. IssuedList.From(later.List).Revocations.Except(IssuedList.From(restored.List).Revocations)
+            .Where(one => restored.Roles.Contains(new ClientRole(one.Client.Name, one.Client.Generation).Name))
+            .Select(static one => $"etcdctl client revoke {PosixShell.Quote(one.Client.Name)} {PosixShell.Quote(one.Key)}"),
+    ];
+
+    /// <param name="later">Empty if it is not known, because an earlier release has written the set-up.</param>
+    private static IEnumerable<string> FindDemoted(IEnumerable<string> administrators, IReadOnlyList<string> later) =>
+        later.Count == 0 ? [] : administrators.Except(later).Except(["root"]);
 
     private static string[] NamesOf(IEnumerable<ClientRole> clients) =>
         [.. clients.Select(static role => role.Client).Order(StringComparer.Ordinal)];

@@ -57,13 +57,24 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
     /// <summary>Each member restores the snapshot by itself and must get the same result, so none can repeat a removal.</summary>
     private void RejectRevivedClients(StoredContent restored)
     {
-        if (_old is not null && _old.Revision >= restored.Revision && _old.Roles.Contains(IssuedList.RoleName)
-            && LaterClients.FindRemoved(restored.Users, restored.Roles, _old.Users, _old.Roles) is [_, ..] removed)
+        if (_old is null || _old.Revision < restored.Revision || !_old.Roles.Contains(IssuedList.RoleName))
+            return;
+        string[] revocations = LaterClients.FindRevocations(
+            (restored.Administrators, restored.Roles, restored.GrantedKeys[IssuedList.RoleName]),
+            (_old.Administrators, _old.Users, _old.GrantedKeys[IssuedList.RoleName]));
+        if (LaterClients.FindRemoved(restored.Users, restored.Roles, _old.Users, _old.Roles) is [_, ..] removed)
         {
             throw new OfflineException(
                 $"the snapshot would bring back clients that this member's present data lacks: {string.Join(", ", removed)}",
                 "restore from the archive, which keeps them removed. Otherwise add --revive-clients, and run `etcdctl client remove` "
-                + "for each before clients can connect");
+                + $"for each before clients can connect{string.Concat(revocations.Select(static command => $"; {command}"))}");
+        }
+        if (revocations.Length > 0)
+        {
+            throw new OfflineException(
+                "the snapshot would bring back keys or rights that this member's present data has revoked",
+                "restore from the archive, which keeps them revoked. Otherwise add --revive-clients, and before clients can connect, run: "
+                + string.Join("; ", revocations));
         }
     }
 

@@ -2,10 +2,14 @@ using System.Globalization;
 using System.Text;
 using Etcd.Bolt;
 using Etcd.Foundation;
+using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
+using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
+using Google.Protobuf;
 
 namespace Etcd.Store.AtRest;
 
@@ -18,6 +22,12 @@ public sealed record StoredContent(
     public IReadOnlyList<ulong> Removed { get; init; } = [];
 
     public IReadOnlyList<string> Roles { get; init; } = [];
+
+    /// <summary>The users with the role root.</summary>
+    public IReadOnlyList<string> Administrators { get; init; } = [];
+
+    /// <summary>The first key of each permission, by role.</summary>
+    public ILookup<string, string> GrantedKeys { get; init; } = Array.Empty<string>().ToLookup(static key => key);
 
     /// <exception cref="CorruptException">A record is damaged.</exception>
     /// <exception cref="BoltException">It is not a database of etcd.</exception>
@@ -35,14 +45,19 @@ public sealed record StoredContent(
                 StoredVersions.Read(transaction).Cluster)
             {
                 Roles = NamesIn(transaction, format, Bucket.AuthRoles),
+                Administrators = [.. RecordsIn(transaction, format, Bucket.AuthUsers, User.Parser).Where(AuthView.HasRootRole)
+                    .Select(static user => user.Name.ToStringUtf8())],
+                GrantedKeys = RecordsIn(transaction, format, Bucket.AuthRoles, Role.Parser)
+                    .SelectMany(static role => role.KeyPermission, static (role, granted) => (role.Name, granted.Key))
+                    .ToLookup(static row => row.Name.ToStringUtf8(), static row => row.Key.ToStringUtf8()),
                 Removed = All(
                     transaction, Bucket.MembersRemoved,
                     static (key, _) => ulong.Parse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
             };
         }
-        catch (Exception damage) when (damage is FormatException or OverflowException or Google.Protobuf.InvalidProtocolBufferException)
+        catch (Exception damage) when (damage is FormatException or OverflowException or InvalidProtocolBufferException)
         {
-            throw new CorruptException("db", -1, $"the record of a member or an alarm cannot be read: {damage.Message}");
+            throw new CorruptException("db", -1, $"the record of a member, an alarm, a user or a role cannot be read: {damage.Message}");
         }
     }
 
@@ -60,6 +75,11 @@ public sealed record StoredContent(
         transaction.TryGetBucket(BucketNames.Of(name), out BoltBucket bucket)
             ? [.. format.List(bucket, name).Select(static each => Encoding.UTF8.GetString(each.Name))]
             : [];
+
+    private static T[] RecordsIn<T>(BoltReadTransaction transaction, DatabaseFormat format, Bucket name, MessageParser<T> parser)
+        where T : IMessage<T>, new() => transaction.TryGetBucket(BucketNames.Of(name), out BoltBucket bucket)
+        ? [.. format.List(bucket, name).Select(each => UnknownFields.Parse(parser, each.Value))]
+        : [];
 
     private static List<T> All<T>(BoltReadTransaction transaction, Bucket name, Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, T> read)
     {

@@ -51,6 +51,20 @@ public sealed class AccessRulesTests
         Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), default, "root"), CaKind.Early));
     }
 
+    [Theory]
+    [InlineData("app", "app")]
+    [InlineData("app", "unlisted")]
+    [InlineData("old", "unlisted")]
+    public void ClientPort_TakesARevokedKeyFromNoCa(string name, string key)
+    {
+        AccessRules rules = s_rules with { List = IssuedList.From([.. s_list, "v1/client:app:g=next", $"v1/revoked:{name}:g={key}"]) };
+        var client = Holder.Client(name, "g");
+
+        Assert.All(Enum.GetValues<CaKind>(), ca => Assert.NotNull(rules.AtClientPort(new Credential(client, default, key), ca)));
+        Assert.NotNull(rules.AtClientPort(new Credential(client with { IsProxy = true }, default, key), CaKind.Early));
+        Assert.Null(rules.AtClientPort(new Credential(client, default, "next"), CaKind.Listed));
+    }
+
     [Fact]
     public void ClientPort_WithoutAQuorum_TakesRootsNewKeyAtItsOwnMemberAndNoOther()
     {

@@ -28,7 +28,7 @@ public sealed class IssuedListTests
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         await cluster.AddAsync("b");
         using EtcdClient root = cluster.RootOf("a");
-        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(4, (await ListAsync(root)).Entries.Count()));
+        await UntilOnlyKeysAreListedAsync(root, 4);
         ulong b = (await cluster.MembersAsync())[1].ID;
         ClusterAuthority cas = AuthorityFolder.Read(cluster.PathOf("a", "ca"), ManagedFiles.Real);
         (int clientPort, int peerPort) = cluster.PortsOf("a");
@@ -61,7 +61,7 @@ public sealed class IssuedListTests
 
         await cluster.StopAsync("b");
         await root.Cluster.RemoveAsync(b, Cancellation);
-        await Wait.UntilAsync(async () => (await ListAsync(root)).Entries.Count() == 2);
+        await UntilOnlyKeysAreListedAsync(root, 2);
     }
 
     [Fact, SystemTest]
@@ -70,7 +70,7 @@ public sealed class IssuedListTests
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         await cluster.AddAsync("b");
         using EtcdClient root = cluster.RootOf("a");
-        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(4, (await ListAsync(root)).Entries.Count()));
+        await UntilOnlyKeysAreListedAsync(root, 4);
         await cluster.WipeAsync("b");
         File.Delete(cluster.PathOf("b", "ssl/peer-key.pem"));
         Exception? rejoin = await Record.ExceptionAsync(() => cluster.StartAsync("b"));
@@ -173,6 +173,16 @@ public sealed class IssuedListTests
         }));
         await changes;
     }
+
+    /// <summary>The record of who has invited a member stays beside them.</summary>
+    private static Task UntilOnlyKeysAreListedAsync(EtcdClient root, int count) => ManagedCluster.UntilSuccessAsync(async () =>
+    {
+        IssuedList list = await ListAsync(root);
+        ListEntry[] entries =
+            [.. list.Entries.Except(InvitationOrigin.In(list).Where(static one => one.IsAdmitted).Select(static one => one.Line))];
+        Assert.Equal(count, entries.Length);
+        Assert.All(entries, static entry => Assert.NotNull(IssuedList.HolderOf(entry.Owner)));
+    });
 
     private static async Task<IssuedList> ListAsync(EtcdClient root) => IssuedList.From(
         (await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm.Select(static one => one.Key.ToStringUtf8()));

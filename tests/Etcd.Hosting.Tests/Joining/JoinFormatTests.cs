@@ -1,3 +1,5 @@
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Joining;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
@@ -83,6 +85,29 @@ public sealed class JoinFormatTests
 
         Assert.Equal([invited, invited with { IsWithdrawn = true }], read);
         Assert.Equal(lines, read.Select(static entry => entry.Line.Text));
+    }
+
+    [Fact]
+    public void AskersAndRevocations_OfVersion1_AreReadAndWrittenAsTheyWere()
+    {
+        const string Key = "00112233445566778899aabbccddeeff";
+        string[] lines = Read("askers").TrimEnd().Split('\n');
+        var list = IssuedList.From([.. lines, "v1/issued:app:g:k=1+a", "v1/inviter:1=b+99999999999999999+a++", "v1/revoked:app=k"]);
+        var app = Holder.Client("app", "0123456789abcdef");
+        var alice = new Asker("alice", "fedcba9876543210", "ffeeddccbbaa99887766554433221100");
+        var invited = new InvitationOrigin("b", 0x3e23e8be45cb2601, 1_800_000_000_000, alice);
+
+        Assert.Equal(
+            [new Asker("ann+b=\nü", "", ""), alice, Asker.Cluster, null], KeyOrigin.Of(list, app, Key).Select(static one => one.Asker));
+        Assert.Equal([invited, invited with { IsAdmitted = true }], InvitationOrigin.In(list));
+        Assert.Equal([(app, Key)], list.Revocations);
+        Assert.Equal(["ann+b=\nü", "alice"], ((string[])["ann+b=\nü", "alice", "app", "b", "settled"]).Where(list.NamesAsker));
+        ListEntry[] written =
+        [
+            .. KeyOrigin.In(list).Select(static one => one.Line), .. InvitationOrigin.In(list).Select(static one => one.Line),
+            InvitationOrigin.SettlementOf(0x2e7d2c0000000101), IssuedList.RevocationOf(app, Key),
+        ];
+        Assert.Equal(lines, written.Select(static entry => entry.Text));
     }
 
     private static byte[] Count(int first, int length) => [.. Enumerable.Range(first, length).Select(static value => (byte)value)];

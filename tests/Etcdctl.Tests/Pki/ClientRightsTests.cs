@@ -27,7 +27,7 @@ public sealed class ClientRightsTests : IDisposable
         await MustFailAsync(Root, "app may write", "client", "add", "app", "--prefix=/x/", "--read-only", $"--out={_cluster.P("reader")}");
         await MustFailAsync(Root, "new may write", Add("new", "--prefix=/x/", "--read-only", "--role=root"));
         await MustFailAsync(Root, "no role \"missing\"", Add("app", "--prefix=/more/", "--role=root", "--role=missing"));
-        Assert.Equal("app: readwrite prefix \"/app/\", write prefix \"/log/\"\n", await MustAsync(Root, "client", "list"));
+        Assert.Matches("^app: readwrite prefix \"/app/\", write prefix \"/log/\"\n  key .*\n$", await MustAsync(Root, "client", "list"));
 
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         string csr = new CertificateRequest("CN=app", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();

@@ -112,7 +112,7 @@ public sealed class ManagedClusterTests
         await MustAsync(root, "client", "add", "app", "--prefix=/shared/", "--read-only", $"--out={cluster.P("app")}");
         Assert.Contains($"export ETCDCTL_ENDPOINTS={cluster.ClientUrl("a")}\n", cluster.Read("app/etcdctl.env"), StringComparison.Ordinal);
         Assert.StartsWith("-----BEGIN PRIVATE KEY-----", cluster.Read("app/client-key.pem"), StringComparison.Ordinal);
-        Assert.Equal("app: readwrite prefix \"/app/\", read prefix \"/shared/\"\n", await MustAsync(root, "client", "list"));
+        Assert.Matches("^app: readwrite prefix \"/app/\", read prefix \"/shared/\"\n  key .*\n$", await MustAsync(root, "client", "list"));
         await MustAsync(app, "get", "/shared/a");
         await MustFailAsync(app, "permission denied", "put", "/shared/a", "1");
         await MustFailAsync(app, "permission denied", "client", "add", "other", "--prefix=/", $"--out={cluster.P("other")}");

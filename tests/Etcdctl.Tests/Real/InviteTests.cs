@@ -65,7 +65,7 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         string? id = (string?)JsonNode.Parse(json.Output)!["replaces"];
         Assert.Contains($"{id} removed from cluster", replaced.Output, StringComparison.Ordinal);
         string flags = string.Join(' ', ports).Replace('=', ' ');
-        Assert.Contains($"etcd join --name b --address 127.0.0.1 {flags} etcd1-", replaced.Output, StringComparison.Ordinal);
+        Assert.Contains($"etcd join --name b --address 127.0.0.1 {flags}\n", replaced.Output, StringComparison.Ordinal);
         Assert.Contains("etcdctl pki rotate --stolen", replaced.Error, StringComparison.Ordinal);
         Directory.Delete(_members.Folder.Combine("b/data"), recursive: true);
         SetUp("join", "b", [.. ports, LastWord(replaced)]);

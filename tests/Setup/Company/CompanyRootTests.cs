@@ -44,7 +44,7 @@ public sealed class CompanyRootTests : IDisposable
         await _site.UntilVotersAsync(2);
         await _site.RequireAcceptedAsync("root.pem", "earlier.pem", "a/client/ca.pem");
 
-        await _site.RunAsync(As("a", "client add app --prefix /a"));
+        await _site.RunAsync(As("a", "client add app --prefix /a --allow-plain-key"));
         await _site.RunAsync($"{Call(signer.Reissue, "again root")} && {Request} && {Call(signer.Sign, "again")}");
         await _site.FailAsync(Rotate("again.pem --wait=false"), "waiting for client app");
         await _site.RunAsync($"{As("app", "client renew")} && {As("b", "pki rotate")} && awk 1 root.pem again.pem >both.pem");
@@ -96,7 +96,8 @@ public sealed class CompanyRootTests : IDisposable
         await _site.FailAsync("curl -sSfk --cert x.pem --key x.key https://$NET.1:2379/version");
         await _site.FailAsync("curl -sSfk --cert x.pem --key x.key https://$NET.1:2380/version");
         await _site.RunAsync(
-            $"{As("a", "client add app --prefix /a --out app")} && {As("app", "client renew")} && echo n=$(grep -c BEGIN app/ca.pem)",
+            $"{As("a", "client add app --prefix /a --allow-plain-key")} && {As("app", "client renew")} "
+                + "&& echo n=$(grep -c BEGIN app/ca.pem)",
             "n=2");
 
         await _site.RunAsync(As("a", "pki rotate --self-signed --skip-clients"), "have it revoked", "reject the members");

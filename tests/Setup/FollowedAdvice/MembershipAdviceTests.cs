@@ -107,7 +107,7 @@ public sealed class MembershipAdviceTests : IDisposable
 
         await _site.StopAsync("c");
         string invitation = await _site.RunAsRootAsync(command);
-        string rejection = await _site.FailAsync($"etcd join --dir c {Between(invitation, "  etcd join ", "\n")}");
+        string rejection = await _site.FailAsync(OperatorSteps.PrintedJoin("c", invitation));
         await _site.RunAsync(Between(rejection, "and run: ", ")\n"));
         await _site.RunPrintedJoinAsync("c", invitation);
 

@@ -56,9 +56,13 @@ internal static class OperatorSteps
 
     public static async Task RunPrintedJoinAsync(this Machines site, string name, string invitation)
     {
-        await site.RunAsync($"etcd join --dir {name} {Between(invitation, "  etcd join ", "\n")}");
+        await site.RunAsync(PrintedJoin(name, invitation));
         await site.StartAsync(name);
     }
+
+    /// <summary>The command of an invitation, with its token as input.</summary>
+    public static string PrintedJoin(string name, string invitation) =>
+        $"echo etcd1-{Between(invitation, "  etcd1-", "\n")} | etcd join --dir {name} {Between(invitation, "  etcd join ", "\n")}";
 
     /// <summary>Puts a line into a member's config file, in place of the line with the same key.</summary>
     /// <param name="section">Empty for the top level.</param>

@@ -152,7 +152,7 @@ public sealed class SealedKeysTests : IDisposable
     {
         await _site.RunAsync("openssl genrsa -out recovery.pem 3072 && openssl pkey -in recovery.pem -pubout -out public.pem");
         await _site.InitAsync("a", 1, "$KEY --seal-keys --encryption-recovery-key file:public.pem --archive-url $URL");
-        await _site.RunAsync($"{As("a", "client add app --prefix /app/ --out app")} && {As("app", "put /app/k kept")}");
+        await _site.RunAsync($"{As("a", "client add app --prefix /app/ --allow-plain-key")} && {As("app", "put /app/k kept")}");
         await _site.UntilAsync(As("a", "archive status"), "status   healthy");
 
         await _site.RunAsync($"openssl rand -hex 32 >key; {As("a", "encryption rotate")}", "a: done");
@@ -184,16 +184,21 @@ public sealed class SealedKeysTests : IDisposable
     }
 
     [Fact]
-    public async Task PlainKey_WrittenBesideASealedMember_FailsTheCheckUntilThePrintedCommandHasRun()
+    public async Task PlainKey_BesideASealedMember_NeedsTheFlag_AndFailsTheCheckUntilThePrintedCommandHasRun()
     {
         await _site.InitAsync("a", 1, "$KEY --seal-keys");
         foreach (string command in (string[])["client add app --prefix /app/ --out app", "pki up --members m=127.0.0.1 --out app"])
         {
-            string said = await _site.RunAsync($"rm -rf app && {As("a", command)}", "plain private key");
+            await _site.RunAsync($"rm -rf app && ! {As("a", command)} && test ! -e app", "nothing was changed", "--allow-plain-key");
+            string said = await _site.RunAsync(As("a", $"{command} --allow-plain-key"), "plain private key");
             await _site.FailAsync(As("a", "doctor --security"), $"other keys ({_site.PathOf("app")}/");
             await _site.RunAsync(said.Split('\n').Single(static line => line.StartsWith("  shred", StringComparison.Ordinal)));
             await _site.RunAsync($"! grep -r 'PRIVATE KEY' app && ! {As("a", "doctor --security")} | grep 'other keys'");
         }
+        foreach (string command in (string[])["pki init --passphrase=", "pki new-cert h --passphrase=", "pki rotate --out app --stage 1"])
+            await _site.FailAsync(As("a", command), "--allow-plain-key");
+        await _site.RunAsync(As("a", "client add app --prefix /more/ --no-key"));
+        await _site.RunAsync(As("a", "client add app --out $RUNTIME_DIRECTORY/new/app"));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class TpmTests
         systemd-creds encrypt --with-key=host --name=encryption-key other $cred
         fails /given/etcdutl snapshot status backup.db --encryption-key file:%d/encryption-key; says 'file:%d/encryption-key does not'
         cp right $cred
-        /given/etcdctl member invite b >said; says '--tpm --encryption-key file:/run/encryption.key etcd1-'
+        /given/etcdctl member invite b >said; says '--tpm --encryption-key file:/run/encryption.key$'
         /given/etcdctl pki check /etc/etcd >said || true; says 'only its member opens'; test -z "$(grep 'without its key' said)"
         found() { cat >/etc/etcd/other; thief "$1.*/etc/etcd/other"; rm /etc/etcd/other; }
         plain=/etc/etcd/client/client-key.pem
@@ -64,7 +64,7 @@ public sealed class TpmTests
         start_member; thief_gets_nothing
         until /given/etcdctl archive status | grep 'status *healthy'; do sleep 0.2; done
         /given/etcdutl archive verify s3://backups/a
-        /given/etcdctl member invite b >said; says '--tpm etcd1-'
+        /given/etcdctl member invite b >said; says '--tpm$'
         echo typo | systemd-creds encrypt --with-key=host --name=bucket - /srv/bucket.cred
         echo LoadCredentialEncrypted=bucket:/srv/bucket.cred >>/etc/systemd/system/etcd.service.d/AWS_SECRET_ACCESS_KEY.conf
         sed -i s,%d/AWS_SECRET_ACCESS_KEY,%d/bucket, $conf

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -8,6 +9,7 @@ using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
@@ -18,6 +20,8 @@ namespace Etcdctl.Commands.Clients;
 /// <summary><c>client add</c>: a user, its role, a key, a certificate and settings.</summary>
 internal sealed class AddCommand(Invocation invocation, EtcdClient client, string name, ClientFolder folder, KubernetesClient? kubernetes)
 {
+    private const string NoKey = "no-key";
+
     private readonly ClientAccounts _accounts = new(client.Auth, invocation.Interrupted);
 
     private IReadOnlyList<string> Prefixes => invocation.Flags.Find("prefix")!.Values;
@@ -32,14 +36,15 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     public static Command Create() => new Command
     {
-        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes | --proxy) [--out <dir>]",
+        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes | --proxy) [--out <dir> | --no-key]",
         Short = "Makes a user with a role, a key, a certificate and ready-made settings",
         Long = """
             Makes a user, a role with the given permissions, and in --out a key, a certificate, the CA and etcdctl.env. Only a CSR is
             sent to the cluster. It needs root.
 
             For a client that exists, it adds the given permissions and issues one more certificate: for another machine, or in place
-            of one that has expired. So a run that failed can be repeated. It takes no permission away.
+            of one that has expired. So a run that failed can be repeated. It takes no permission away. It keeps the key in --out,
+            unless that is revoked or a former administrator has asked for it. With --no-key it only adds the permissions.
             """,
         Run = RunAsync,
         CheckArguments = static arguments => arguments is [var name] ? ClientRole.CheckName(name) : "client add needs the client's name",
@@ -51,7 +56,9 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Flag.Text("role", "", "an existing role that the client also gets, such as root; may be repeated"),
         Flag.Text("out", "", "folder for its files (default: its name)"),
         Flag.Text("install-dir", "", "where that folder will be on the client's machine, for the paths in etcdctl.env (default: --out)"),
-        Flag.Text("csr", "", "sign this CSR, and make no key; the names in it are ignored"));
+        Flag.Text("csr", "", "sign this CSR, and make no key; the names in it are ignored"),
+        Flag.Bool(NoKey, value: false, "only add permissions to a client that exists; make no key and no certificate"),
+        PkiCommands.PlainKeyFlag());
 
     private static async Task RunAsync(Invocation invocation)
     {
@@ -68,6 +75,13 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         string name = invocation.Arguments[0];
         string path = Path.GetFullPath(flags.Text("out") is { Length: > 0 } given ? given : name);
         var folder = new ClientFolder(path, flags.Text("install-dir") is { Length: > 0 } there ? Path.GetFullPath(there) : path);
+        if (flags.IsOn(NoKey))
+        {
+            await new AddCommand(invocation, await ConnectWithoutKeyAsync(invocation), name, folder, kubernetes).AddRightsAsync();
+            return;
+        }
+        if (!flags.IsChanged("csr"))
+            PkiCommands.RejectPlainKeyOnSealedDisk(invocation, path, "--out");
         string? csr = PkiCommands.Guard(() =>
         {
             folder.CheckIsFreeFor(name, flags.IsOn("proxy"));
@@ -82,6 +96,32 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         await new AddCommand(invocation, client, name, folder, kubernetes).AddAsync(csr);
     }
 
+    private static Task<EtcdClient> ConnectWithoutKeyAsync(Invocation invocation)
+    {
+        FlagSet flags = invocation.Globals;
+        if (((string[])["out", "install-dir", "csr", "proxy"]).FirstOrDefault(flags.IsChanged) is { } other)
+            throw Invocation.BadArguments($"--{NoKey} makes no files; leave it out, or --{other}");
+        return flags.IsChanged("prefix") || flags.IsChanged("role") || flags.IsOn("kubernetes")
+            ? invocation.ConnectAsync()
+            : throw Invocation.BadArguments($"--{NoKey} needs something to add: --prefix, --role or --kubernetes");
+    }
+
+    private async Task AddRightsAsync()
+    {
+        IReadOnlyList<string> roles = await _accounts.RolesOfAsync(name) ?? [];
+        ClientRole role = ClientRole.Of(name, roles) ?? throw new ExitException(
+            ExitCode.Error, $"there is no client \"{name}\"; a new one needs a key, so leave out --{NoKey}");
+        await CheckRolesAsync();
+        if (IsReadOnly)
+            await RequireNoWritesAsync([.. roles.Union(Roles)], makesFiles: false);
+        string? before = (await _accounts.FindAsync(name))?.Rights;
+        await GrantAsync(role);
+        await new ArchiveWait(invocation, client).RunAsync("would take the new permissions away");
+        string? rights = (await _accounts.FindAsync(name))?.Rights;
+        invocation.Terminal.Out.WriteLine($"Client {name} keeps its keys: {rights}");
+        invocation.Report(json => json.Member("changed", rights != before).Member("name", name).Member("created", false));
+    }
+
     private async Task AddAsync(string? csr)
     {
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
@@ -90,7 +130,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
         await CheckRolesAsync();
         if (IsReadOnly)
-            await RequireNoWritesAsync([.. (roles ?? []).Union(Roles)]);
+            await RequireNoWritesAsync([.. (roles ?? []).Union(Roles)], makesFiles: !File.Exists(folder.KeyFile));
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
         DateTimeOffset end;
         try
@@ -121,7 +161,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     {
         IssuedList? list = await _accounts.ReadKeysAsync();
         var own = new ClientFiles(invocation.Settings!.Tls.Cert, invocation.Settings.Tls.CaCert);
-        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list, own.FindKeyType()));
+        string[] distrusted = given is null && File.Exists(folder.KeyFile) ? await FindDistrustedKeysAsync() : [];
+        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list, distrusted, own.FindKeyType()));
         CertificateResponse response = await ClientCommands.ManagedAsync(IsProxy
             ? client.Maintenance.IssueProxyCertificateAsync(name, csr, invocation.Interrupted)
             : client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
@@ -132,7 +173,24 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
                 ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
         }
         PublicKey key = CsrReader.Read(csr).PublicKey;
-        return ClientCommands.Store(folder.Files, response, key);
+        DateTimeOffset end = ClientCommands.Store(folder.Files, response, key);
+        PkiCommands.Guard(folder.StoreNextKey);
+        return end;
+    }
+
+    /// <summary>The client's keys that are revoked, or of which a former administrator may have a copy.</summary>
+    private async Task<string[]> FindDistrustedKeysAsync()
+    {
+        try
+        {
+            return [.. (await client.Maintenance.ListClientKeysAsync(invocation.Interrupted)).Keys
+                .Where(key => key.Client == name && (key.IsRevoked || key.Issuers.Any(static issuer => issuer.HasLeft)))
+                .Select(static key => key.Key)];
+        }
+        catch (EtcdClientException failure) when (failure.Code is StatusCode.Unimplemented or StatusCode.FailedPrecondition)
+        {
+            return []; // That member records no issuers, or will say that it issues nothing.
+        }
     }
 
     /// <summary>Before anything changes: a user that exists would keep the roles that were granted before the missing one.</summary>
@@ -143,11 +201,11 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         // The role root can be granted without having been added.
         IEnumerable<string> known = (await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Append("root");
         if (Roles.Except(known, StringComparer.Ordinal).FirstOrDefault() is { } missing)
-            throw new ExitException(ExitCode.Error, $"there is no role \"{missing}\"; see: etcdctl role list");
+            throw new ExitException(ExitCode.Error, $"there is no role {GoString.Quote(missing)}; see: etcdctl role list");
     }
 
-    /// <summary>All certificates of a client have the same rights. A writer may only get another prefix, in its own folder.</summary>
-    private async Task RequireNoWritesAsync(IReadOnlyList<string> roles)
+    /// <summary>All certificates of a client have the same rights. A writer may only get another prefix, and no new files.</summary>
+    private async Task RequireNoWritesAsync(IReadOnlyList<string> roles, bool makesFiles)
     {
         List<KeyRange> writable = roles.Contains("root") ? [KeyRange.All] : [];
         foreach (string role in roles.Where(static role => role != "root"))
@@ -156,7 +214,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
                 .Where(static had => had.PermType != Permission.Types.Type.Read)
                 .Select(static had => KeyRange.Between(had.Key, had.RangeEnd)));
         }
-        if (writable.Count == 0 || (File.Exists(folder.KeyFile) && !writable.Any(had => Keys.Any(keys => Overlap(had, keys)))))
+        if (writable.Count == 0 || (!makesFiles && !writable.Any(had => Keys.Any(keys => Overlap(had, keys)))))
             return;
         string prefixes = string.Concat(Prefixes.Select(static prefix => $" --prefix {ShellWord.Quote(prefix)}"));
         throw new ExitException(

@@ -1,8 +1,10 @@
 using System.Text.Json;
+using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
+using Etcd.Protocol.Certificates;
 
 namespace Etcdctl.Commands.Clients;
 
@@ -10,10 +12,10 @@ namespace Etcdctl.Commands.Clients;
 /// <param name="Permissions">Of its own role.</param>
 internal sealed record ClientAccount(ClientRole Role, IReadOnlyList<Permission> Permissions, IReadOnlyList<string> OtherRoles)
 {
-    public string Rights => string.Join(
-        ", ", Permissions.Select(Describe).Concat(OtherRoles.Select(static role => $"role {role}")).DefaultIfEmpty("no permissions"));
+    public string Rights => string.Join(", ", Permissions.Select(Describe)
+        .Concat(OtherRoles.Select(static role => $"role {KeyText.Name(role)}")).DefaultIfEmpty("no permissions"));
 
-    public void WriteTo(Utf8JsonWriter json)
+    public void WriteTo(Utf8JsonWriter json, IEnumerable<ClientKey> keys)
     {
         json.WriteStartObject();
         json.WriteString("name", Role.Client);
@@ -29,6 +31,14 @@ internal sealed record ClientAccount(ClientRole Role, IReadOnlyList<Permission> 
             json.WriteBase64String("key", permission.Key.Span);
             json.WriteBase64String("range_end", permission.RangeEnd.Span);
             json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteStartArray("keys");
+        foreach (ClientKey key in keys)
+        {
+            var result = new JsonResult();
+            KeyText.Write(result, key);
+            json.WriteRawValue(result.ToString());
         }
         json.WriteEndArray();
         json.WriteEndObject();

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
@@ -18,23 +19,33 @@ internal static class ClientCommands
     public static Command Create() => new Command
     {
         Use = "client <subcommand>",
-        Short = "Adds, renews and removes the clients of a cluster that etcd init has made",
+        Short = "Adds, renews, revokes and removes the clients of a cluster that etcd init has made",
         IsOwn = true,
         Group = CommandGroup.Authentication,
     }.Add(
         AddCommand.Create(),
         RenewCommand.Create(),
+        RevokeCommand.Create(),
         new Command
         {
             Use = "remove <name>",
             Short = "Deletes a client's user and role, which ends its certificates and closes its connections",
+            Long = """
+                Deletes a client's user and role, which ends its certificates and closes its connections. For an administrator it also
+                withdraws the open invitations, and lists the keys that the administrator has issued, each with the command that
+                revokes it. Exit code 3 while such keys remain, or if the administrator could have fetched the CAs' keys.
+                """,
             Run = RemoveAsync,
             CheckArguments = static arguments => arguments.Count == 1 ? null : "client remove needs the client's name",
         },
         new Command
         {
             Use = "list",
-            Short = "Lists the clients and their permissions",
+            Short = "Lists the clients, their permissions and their keys",
+            Long = """
+                Lists the clients and their permissions, and for each key who has asked for it and when it was last used. It asks every
+                member for that. Exit code 3 if one does not respond.
+                """,
             Run = ListAsync,
             CheckArguments = static arguments => arguments.Count == 0 ? null : "client list accepts no arguments",
         });
@@ -68,31 +79,42 @@ internal static class ClientCommands
         EtcdClient client = await invocation.ConnectAsync();
         var accounts = new ClientAccounts(client.Auth, invocation.Interrupted);
         if (RenewCommand.OwnHolder(invocation) is Holder { Generation.Length: > 0 } own && own.Name == name)
-            throw new ExitException(ExitCode.Error, $"client {name} cannot remove itself; use root's etcdctl.env on a member");
+            throw new ExitException(ExitCode.Error, "a client cannot remove itself; use root's etcdctl.env on a member");
+        bool wasAdministrator = await Departure.IsAdministratorAsync(invocation, client, name);
         if (!await accounts.RemoveAsync(name))
-            throw new ExitException(ExitCode.Error, $"there is no client \"{name}\"; see: etcdctl client list");
+            throw new ExitException(ExitCode.Error, $"there is no client {GoString.Quote(name)}; see: etcdctl client list");
+        invocation.Terminal.Out.Write($"Client {KeyText.Name(name)} removed: its certificates are no longer accepted\n");
+        var departure = new Departure(invocation, client, name, "", invocation.Terminal.Out);
+        await departure.RunAsync(wasAdministrator);
         await new ArchiveWait(invocation, client).RunAsync("would bring the client back");
-        invocation.Terminal.Out.Write($"Client {name} removed: its certificates are no longer accepted\n");
-        invocation.Report(json => json.Member("changed", true).Member("name", name));
+        invocation.Report(json => departure.WriteTo(json.Member("changed", true).Member("name", name)));
     }
 
     private static async Task ListAsync(Invocation invocation)
     {
-        var accounts = new ClientAccounts((await invocation.ConnectAsync()).Auth, invocation.Interrupted);
-        IReadOnlyList<ClientAccount> clients = await accounts.ListAsync();
-        invocation.ResultOutput().Write(invocation.WritesJson
-            ? ToJson(clients)
-            : string.Concat(clients.Select(static client => $"{client.Role.Client}: {client.Rights}\n")));
+        EtcdClient client = await invocation.ConnectAsync();
+        IReadOnlyList<ClientAccount> clients = await new ClientAccounts(client.Auth, invocation.Interrupted).ListAsync();
+        KeySurvey survey = clients.Count == 0 ? new([], []) : await KeySurvey.TakeAsync(invocation, client);
+        ILookup<string, ClientKey> keys = survey.Keys.ToLookup(static key => key.Client, StringComparer.Ordinal);
+        invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(clients, keys) : string.Concat(clients.Select(ToText)));
+        if (survey.Gaps.Count > 0)
+        {
+            invocation.End(CommandOutcome.Incomplete(
+                $"{(survey.HasResponse ? "a key may have been used later than shown" : "the keys are not shown")}: {survey.GapText}"));
+        }
+
+        string ToText(ClientAccount one) => $"{KeyText.Name(one.Role.Client)}: {one.Rights}\n"
+            + string.Concat(keys[one.Role.Client].Select(static key => $"  key {key.Key}: {KeyText.Describe(key)}\n"));
     }
 
-    private static string ToJson(IReadOnlyList<ClientAccount> clients)
+    private static string ToJson(IReadOnlyList<ClientAccount> clients, ILookup<string, ClientKey> keys)
     {
         using var text = new MemoryStream();
         using (var json = new Utf8JsonWriter(text))
         {
             json.WriteStartArray();
             foreach (ClientAccount client in clients)
-                client.WriteTo(json);
+                client.WriteTo(json, keys[client.Role.Client]);
             json.WriteEndArray();
         }
         return Encoding.UTF8.GetString(text.ToArray()) + "\n";

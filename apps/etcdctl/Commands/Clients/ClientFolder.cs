@@ -13,6 +13,9 @@ internal sealed class ClientFolder(string folder, string installed)
 {
     private const string Certificate = "client.pem", Key = "client-key.pem", Trust = "ca.pem", Settings = "etcdctl.env";
 
+    /// <summary>A new key that waits for its certificate, because a program may still be using the folder's.</summary>
+    private string? _nextKey;
+
     public ClientFiles Files { get; } = new(Path.Combine(folder, Certificate), Path.Combine(folder, Trust));
 
     public string InstalledSettings => Path.Combine(installed, Settings);
@@ -71,13 +74,25 @@ internal sealed class ClientFolder(string folder, string installed)
 
     /// <summary>A CSR for the folder's key. A key that the cluster has ended is replaced: it may have been stolen.</summary>
     /// <param name="list">Null if the cluster keeps none.</param>
+    /// <param name="distrusted">Names of keys that are replaced too, by <see cref="StoreNextKey"/>.</param>
     /// <exception cref="PkiException">The key cannot be read or written.</exception>
-    public string RequestFor(ClientRole role, IssuedList? list, KeySpec type)
+    public string RequestFor(ClientRole role, IssuedList? list, IReadOnlyCollection<string> distrusted, KeySpec type)
     {
         if (Owner is { } owner && (owner.Generation != role.Generation || !IsAllowed(owner, list)))
             ManagedFiles.Real.CreateKey(KeyFile, type);
         using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile, type);
-        return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
+        bool isReplaced = distrusted.Contains(IssuedList.NameOf(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _)));
+        using PrivateKey? next = isReplaced ? PrivateKey.Generate(type) : null;
+        _nextKey = next?.ToPkcs8Pem();
+        return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, next ?? key, PkiLog.Silent);
+    }
+
+    /// <summary>To be called when the certificate of <see cref="RequestFor"/> is stored.</summary>
+    /// <exception cref="PkiException">The key cannot be written.</exception>
+    public void StoreNextKey()
+    {
+        if (_nextKey is not null)
+            ManagedFiles.Real.WriteSecret(KeyFile, _nextKey);
     }
 
     private bool IsAllowed(Holder owner, IssuedList? list)

@@ -39,7 +39,7 @@ public sealed class WebPageTests : IDisposable
     [InlineData("", Rebound, 421)]
     [InlineData("", "Host: news.example|Origin: http://news.example", 421)]
     [InlineData("--cors=https://admin.example", Rebound, 421)]
-    [InlineData("--host-whitelist=news.example", Rebound, 200)]
+    [InlineData("--host-whitelist=news.example,127.0.0.1", Rebound, 200)]
     [InlineData("--host-whitelist=*", Rebound, 200)]
     [InlineData("", "Host: Etcd.Example:80|Origin: http://etcd.example:80", 200)]
     [InlineData("", "Host: localhost|Origin: http://localhost", 200)]

@@ -17,7 +17,8 @@ internal sealed class TlsRoom : IDisposable
         var settings = new TlsSettings { CertFile = server.Cert, KeyFile = server.Key, TrustedCaFile = Pki.CaFile };
         var reader = new IdentityReader(new NamedFile(server.Cert, "--cert-file"), new NamedFile(server.Key, "--key-file"), OwnUse.Serve, TimeProvider.System);
         var identity = new WatchedFiles<KeyPair>("certificate", [server.Cert, server.Key], reader.Read, Logger.None);
-        var authorities = new WatchedFiles<AuthorityBundle>("CA bundle", [Pki.CaFile], () => AuthorityBundle.Read(new NamedFile(Pki.CaFile, "")), Logger.None);
+        var authorities = new WatchedFiles<AuthorityBundle>(
+            "CA bundle", [Pki.CaFile], () => AuthorityBundle.Read(new NamedFile(Pki.CaFile, ""), Logger.None), Logger.None);
         Verifier = new CertificateVerifier(settings, authorities, revoked: null, TimeProvider.System);
         Contexts = new ServerContexts(identity, authorities, Verifier, CipherSuiteNames.Default, TlsVersions.Parse("", ""), "--cert-file", Logger.None, TimeProvider.System);
     }

@@ -20,9 +20,11 @@ restore() {
   local assets; assets=$(jq -r .Properties.ProjectAssetsFile "$work/result")
   if [ "$(jq -r .Properties.RestoreProjectsAuditedCount "$work/result")" = 0 ] || grep -q '"NU190[05]"' "$assets"; then unaudited=1; fi
   jq -r '.logs[]? | select(.code | test("NU190[1-4]")) | .message' "$assets" >>"$work/advisories"
+  # Machine code contains the runtime of the NativeAOT pack. The compiler and the ordinary runtime's pack must have the same version.
   jq -r '(.targets[] | to_entries[] | select(.value.type == "package" and (.value.runtime // {} | keys | any(endswith(".dll"))))
       | .key | sub("/"; " ")),
-    (.project.frameworks[].downloadDependencies[]? | select(.name | endswith(".Ref") | not)
+    (.project.frameworks[].downloadDependencies // [] | any(.name | contains(".NativeAOT.")) as $is_native | .[]
+      | select(.name | endswith(".Ref") or ($is_native and test("ILCompiler$|NETCore.App.Runtime.linux")) | not)
       | "\(.name) \(.version | ltrimstr("[") | split(",")[0])")' "$assets"
 }
 

@@ -37,8 +37,8 @@ public sealed class GateTests(GateTests.RealRoutes routes) : IClassFixture<GateT
         string Names(Func<Rpc, bool> which) =>
             string.Join(' ', routes.All.Where(which).Select(static route => route.Path.Split('.')[^1]).Order(StringComparer.Ordinal));
         Assert.Equal(
-            "Archive/Status Encryption/Rotate Encryption/Status KV/Range Maintenance/Snapshot Maintenance/Status Monitor/Metrics "
-                + "Security/Facts Traffic/Top",
+            "Archive/Status Certificates/Keys Encryption/Rotate Encryption/Status KV/Range Maintenance/Snapshot Maintenance/Status "
+                + "Monitor/Metrics Security/Facts Traffic/Top",
             Names(static route => route.OnLearners));
         Assert.Equal("Health/Check Health/List Health/Watch", Names(static route => route.From == Readiness.Starting));
         Assert.Equal(

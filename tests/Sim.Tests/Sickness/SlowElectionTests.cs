@@ -20,23 +20,27 @@ public sealed class SlowElectionTests
         cluster.AssertQuickAt(leader);
     }
 
+    /// <remarks>The simulator also delays the steps of a slow log that sync nothing, such as those with a pre-vote. If both delays are
+    /// long and differ, it is chance when a round of pre-votes succeeds. The number of terms does not depend on that.</remarks>
     [Theory]
-    [InlineData(0, 3000)]
-    [InlineData(3000, 0)]
-    [InlineData(2000, 2000)]
-    [InlineData(1500, 4000)]
-    public void Survivors_WithSlowDisks_ElectALeaderAndKeepIt(int firstMilliseconds, int second)
+    [InlineData(0, 3000, 90)]
+    [InlineData(3000, 0, 90)]
+    [InlineData(2000, 2000, 90)]
+    [InlineData(1500, 4000, 900)]
+    public void Survivors_WithSlowDisks_ElectALeaderAndKeepIt(int firstMilliseconds, int second, int seconds)
     {
         var cluster = new LoadedCluster();
         (SimMember lost, SimMember[] survivors) = (cluster.Leader, cluster.Followers);
         survivors[0].Delays.SlowDisk(TimeSpan.FromMilliseconds(firstMilliseconds));
         survivors[1].Delays.SlowDisk(TimeSpan.FromMilliseconds(second));
 
+        ulong before = cluster.Term;
         lost.Kill();
-        cluster.Idle(90);
+        cluster.Idle(seconds);
 
         Assert.Contains(cluster.Leader, survivors);
         ulong term = cluster.Term;
+        Assert.InRange(term, before + 1, before + 5);
         cluster.Idle(20);
         Assert.Equal(term, cluster.Term);
     }

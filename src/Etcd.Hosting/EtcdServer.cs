@@ -23,7 +23,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Logger _log;
     private volatile ServingMember? _run;
 
-    private EtcdServer(ServerOptions options, Logger log) => (_options, _log) = (options, log);
+    private EtcdServer(ServerOptions options, Logger log) => (_options, _log) = (options, EncryptionSetup.HideNames(options, log));
 
     /// <summary>Where clients are really served, in the order of the listen URLs, each address once; port 0 has become a number.</summary>
     public IReadOnlyList<EndPoint> ClientEndPoints => LastRun.ClientEndPoints;

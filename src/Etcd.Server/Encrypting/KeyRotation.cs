@@ -102,7 +102,7 @@ internal sealed class KeyRotation : IDisposable
 
     public void Start()
     {
-        _log.Info("encrypting the member's files", ("key", _keys.Location!), ("data-key", _status.Key.Id));
+        _log.Info("encrypting the member's files", ("key-source", _keys.Location!), ("data-key", _status.Key.Id));
         _loop.Start(Step);
         if (_keys.HasSeveralSources)
             _ = CheckKeyAsync(); // The start has not needed all of them.

@@ -6,21 +6,18 @@ namespace Storage;
 /// <summary>A member on a system where one system call fails or is missing (docs/reference/file-systems.md). strace makes it so.</summary>
 public sealed class SystemCallTests : IDisposable
 {
-    private const string Segment = "member/wal/0000000000000000-0000000000000000.wal";
-
     private readonly TempDirectory _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("fallocate", "EOPNOTSUPP", null)]
-    [InlineData("fallocate", "ENOSYS", null)]
-    [InlineData("statx", "EPERM", null)]
-    [InlineData("fsync,fdatasync", "EINTR:when=1+2", null)]
-    [InlineData("fcntl", "EINVAL", Segment)]
-    public void Member_CallIsMissingOrInterrupted_KeepsItsData(string calls, string error, string? file)
+    [InlineData("fallocate", "EOPNOTSUPP")]
+    [InlineData("fallocate", "ENOSYS")]
+    [InlineData("statx", "EPERM")]
+    [InlineData("fsync,fdatasync", "EINTR:when=1+2")]
+    public void Member_CallIsMissingOrInterrupted_KeepsItsData(string calls, string error)
     {
-        using EtcdProcess member = NewMember(calls, error, file);
+        using EtcdProcess member = NewMember(calls, error);
         member.Start();
         member.Ctl.Run("put", "k", "v");
         member.Ctl.Run("defrag", "--command-timeout=50s");
@@ -28,6 +25,21 @@ public sealed class SystemCallTests : IDisposable
         member.Start();
         Assert.Equal("k\nv\n", member.Ctl.Run("get", "k"));
         Assert.Contains("INJECTED", File.ReadAllText(_folder.Combine("trace")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Member_WithoutLocksOfOpenFiles_LocksItsLogWithFlock_AndKeepsItsData()
+    {
+        const uint SetOpenFileLock = 37;
+        using var member = new EtcdProcess(EtcdProgram.Ours, _folder.Combine("data")) { Wrapper = SystemCallFilter.WithoutFcntl(SetOpenFileLock) };
+        member.Start();
+        member.Ctl.Run("put", "k", "v");
+        member.Ctl.Run("defrag", "--command-timeout=50s");
+        member.Kill();
+        member.Start();
+        Assert.Equal("k\nv\n", member.Ctl.Run("get", "k"));
+        string segment = _folder.Combine("data/member/wal/0000000000000000-0000000000000000.wal");
+        Assert.Equal(1, RealTool.Run(RealTool.Require("flock", "util-linux"), ["--nonblock", segment, "true"]).ExitCode);
     }
 
     [Fact]
@@ -41,8 +53,8 @@ public sealed class SystemCallTests : IDisposable
         Assert.False(File.Exists(saved));
     }
 
-    private EtcdProcess NewMember(string calls, string error, string? file) =>
-        new(Wrap(EtcdProgram.Ours, calls, error, file is null ? null : _folder.Combine($"data/{file}")), _folder.Combine("data"));
+    private EtcdProcess NewMember(string calls, string error) =>
+        new(Wrap(EtcdProgram.Ours, calls, error, path: null), _folder.Combine("data"));
 
     /// <summary>Writes a script that becomes the program, with strace as a process beside it.</summary>
     /// <param name="path">The only file whose calls fail; null for all.</param>

@@ -9,6 +9,9 @@ public static partial class SystemCallFilter
     private const string Analyze = "/usr/bin/systemd-analyze", Perl = "/usr/bin/perl", LibSeccomp = "libseccomp.so.2";
     private const uint Allow = 0x7fff0000, Kill = 0x80000000, FailWithEnosys = 0x50026;
 
+    /// <summary>Instructions of BPF. Without an operand, the first loads the number of the call.</summary>
+    private const ulong Load = 0x20, SkipOneUnlessEqual = 0x01000015, Return = 0x06;
+
     /// <summary>Sets PR_SET_NO_NEW_PRIVS and PR_SET_SECCOMP, and becomes the program. Perl starts in milliseconds.</summary>
     private const string Loader = """
         my ($prctl, $code) = (0 + shift, pack "H*", shift);
@@ -54,17 +57,29 @@ public static partial class SystemCallFilter
     /// <summary>Whether this architecture has a system call of that name.</summary>
     public static bool IsSystemCall(string name) => NumberOf(name) >= 0;
 
-    private static string[] Wrap(IEnumerable<string> allowed, uint otherwise)
+    /// <summary>The words to put before a command, for a system on which one command of <c>fcntl</c> fails with EINVAL.</summary>
+    public static IReadOnlyList<string> WithoutFcntl(uint command)
     {
-        const ulong LoadNumber = 0x20, SkipOneUnlessEqual = 0x01000015, Return = 0x06;
-        static ulong With(ulong instruction, uint operand) => instruction | ((ulong)operand << 32);
-
-        ReadOnlySpan<ulong> code =
+        const ulong SkipThreeUnlessEqual = 0x03000015;
+        const uint SecondArgument = 24, FailWithEinval = 0x50016;
+        return Wrap(
         [
-            LoadNumber,
-            .. allowed.SelectMany(static call => new[] { With(SkipOneUnlessEqual, (uint)NumberOf(call)), With(Return, Allow) }),
-            With(Return, otherwise),
-        ];
+            Load, With(SkipThreeUnlessEqual, (uint)NumberOf("fcntl")), With(Load, SecondArgument), With(SkipOneUnlessEqual, command),
+            With(Return, FailWithEinval), With(Return, Allow),
+        ]);
+    }
+
+    private static ulong With(ulong instruction, uint operand) => instruction | ((ulong)operand << 32);
+
+    private static string[] Wrap(IEnumerable<string> allowed, uint otherwise) => Wrap(
+    [
+        Load,
+        .. allowed.SelectMany(static call => new[] { With(SkipOneUnlessEqual, (uint)NumberOf(call)), With(Return, Allow) }),
+        With(Return, otherwise),
+    ]);
+
+    private static string[] Wrap(ReadOnlySpan<ulong> code)
+    {
         string hex = Convert.ToHexString(MemoryMarshal.AsBytes(code));
         return ["/usr/bin/env", "PERL_BADLANG=0", Perl, "-e", Loader, $"{NumberOf("prctl")}", hex];
     }

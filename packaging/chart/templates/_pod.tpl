@@ -35,7 +35,7 @@ affinity: {{ pick (.Values.affinity | default dict) "nodeAffinity" | toJson }}
 {{- end }}
 
 {{- define "etcd.container" -}}
-image: {{ include "etcd.image" . | quote }}
+image: {{ include "etcd.image" . | toYaml }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- $strict := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
 securityContext: {{ mergeOverwrite $strict (.Values.containerSecurityContext | default dict) | toJson }}

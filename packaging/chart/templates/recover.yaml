@@ -20,7 +20,7 @@ spec:
     spec:
       restartPolicy: Never
       # The bucket or the key may be granted to this account.
-      serviceAccountName: {{ include "etcd.serviceAccount" . | quote }}
+      serviceAccountName: {{ include "etcd.serviceAccount" . | toYaml }}
       automountServiceAccountToken: false
       {{- include "etcd.pod" . | nindent 6 }}
       {{- include "etcd.nodeAffinity" . | nindent 6 }}

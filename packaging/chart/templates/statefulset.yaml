@@ -43,7 +43,7 @@ spec:
         {{- $scraping := dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381" }}
         {{- merge (deepCopy (.Values.podAnnotations | default dict)) $scraping | toYaml | nindent 8 }}
     spec:
-      serviceAccountName: {{ include "etcd.serviceAccount" . | quote }}
+      serviceAccountName: {{ include "etcd.serviceAccount" . | toYaml }}
       {{- if (.Values.serviceAccount).name }}
       # The members need the token, and an existing account may withhold it by default.
       automountServiceAccountToken: true
@@ -97,7 +97,7 @@ spec:
             {{- if $isManaged }}
             - --managed-dir=/var/lib/etcd/pki
             - --certificate-lifetime={{ .Values.tls.lifetime }}
-            - {{ print "--other-names=" (include "etcd.otherNames" (list . "$(OWN_NAMESPACE)")) | quote }}
+            - {{ print "--other-names=" (include "etcd.otherNames" (list . "$(OWN_NAMESPACE)")) | toYaml }}
             {{- if kindIs "bool" .Values.encryption.sealKeys }}
             - --seal-keys={{ .Values.encryption.sealKeys }}
             {{- end }}
@@ -171,7 +171,7 @@ spec:
       kind: PersistentVolumeClaim
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: {{ .Values.storage.size | quote }}}}
+        resources: {requests: {storage: {{ .Values.storage.size | toYaml }}}}
         {{- if not (kindIs "invalid" .Values.storage.className) }}
         storageClassName: {{ .Values.storage.className | trimSuffix "-" | quote }}
         {{- end }}

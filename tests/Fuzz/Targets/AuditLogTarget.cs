@@ -1,6 +1,9 @@
 using System.Text;
+using Etcd.Audit;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
+using Etcd.Encryption;
+using Etcd.TestKit.Keys;
 
 namespace Fuzz.Targets;
 
@@ -18,6 +21,13 @@ internal sealed class AuditLogTarget : FuzzTarget
         string[][] logs = [.. Directory.GetFiles(folder).Order(StringComparer.Ordinal).Select(File.ReadAllLines)];
         _written.UnionWith(logs.SelectMany(static lines => lines));
         _keys = [.. _written.Select(static line => AuditLine.Parse(Encoding.UTF8.GetBytes(line))?.PublicKey).OfType<string>().Distinct()];
+        // A search shows sealed lines with their names.
+        using var keys = new Keyring([new MemoryKeySource()]);
+        _written.UnionWith(
+            from lines in logs
+            let file = new AuditFile("f", () => new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines) + "\n")))
+            from match in new AuditSearch { Keys = new(keys) }.Run([file], int.MaxValue).Matches
+            select Encoding.UTF8.GetString(match.Line.Bytes.Span));
         Samples = [.. logs.SelectMany(static lines => new[] { lines, lines.Take(SampleLines) })
             .Select(static lines => Encoding.UTF8.GetBytes(string.Join('\n', lines) + "\n"))];
     }
@@ -27,7 +37,17 @@ internal sealed class AuditLogTarget : FuzzTarget
     public override bool Accepts(byte[] input)
     {
         AuditFile[] files = [new("f", () => new MemoryStream(input))];
-        ChainVerifier verifier = new AuditSearch().Read(files, int.MaxValue, out Func<Verification, SearchResult> finish);
+        using var keys = new Keyring([new MemoryKeySource()]);
+        ChainVerifier verifier;
+        Func<Verification, SearchResult> finish;
+        try
+        {
+            verifier = new AuditSearch { Keys = new(keys) }.Read(files, int.MaxValue, out finish);
+        }
+        catch (Exception refusal) when (refusal is KeyException or AuditException)
+        {
+            return false; // An envelope names another key, or a newer format.
+        }
         SearchResult found = finish(verifier.Conclude(_keys, []));
         foreach (SearchMatch match in found.Matches)
         {

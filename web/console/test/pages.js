@@ -401,7 +401,8 @@ await part('overview: no quorum', {}, async (page) => {
   await page.locator('.trouble.outage', { hasText: 'No quorum: 1 of 3' }).waitFor();
   expect(await page.getByText('still serves').count(), 0, 'promises of service');
   await page.getByRole('link', { name: 'Backup' }).click();
-  await page.getByText('its snapshot may lack the latest writes').waitFor();
+  await page.getByRole('button', { name: 'Download a snapshot' }).click();
+  await page.getByText('No file was saved: this member is not known to have all writes').waitFor();
   await page.getByRole('link', { name: 'Security' }).click();
   await page.getByText('Users and roles cannot be read while the cluster has no leader.').waitFor();
   process.kill(first.ProcessId, 'SIGKILL');

@@ -61,7 +61,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
     private async Task FireAllAsync(TestCluster cluster, FailPointControl control, Load load, string[] names, int round)
     {
         using var stopping = new CancellationTokenSource();
-        Task leases = CheckpointedLease.RenewAsync(cluster, stopping.Token);
+        Task leases = CheckpointedLease.RenewAsync(cluster, stopping.Token), roles = NewRoles.AddAsync(cluster, stopping.Token);
         int turn = round;
         foreach (string name in names)
         {
@@ -77,7 +77,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
             output.WriteLine($"{name}: {time.Elapsed.TotalSeconds:0.0} s");
         }
         await stopping.CancelAsync();
-        await leases;
+        await Task.WhenAll(leases, roles);
     }
 
     private static async Task RecoverAsync(TestCluster cluster, Load load)

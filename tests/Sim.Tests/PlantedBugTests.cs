@@ -5,7 +5,7 @@ using Etcd.Simulation.Runs;
 namespace Etcd.Simulation.Tests;
 
 /// <summary>The proof that the checks can fail: ordinary seeds find each planted bug.</summary>
-public sealed class PlantedBugTests
+public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int MostSeeds = 60;
 
@@ -63,9 +63,11 @@ public sealed class PlantedBugTests
             .Select(seed => RunPlan.For((ulong)seed, bug: Enum.Parse<PlantedBug>(bug)))
             .Where(SuitablePlans.MayReachItsBug)
             .Take(MostSeeds)
+            .OrderBy(static plan => plan.Seed != SuitablePlans.LastFinderOf(plan.Bug))
             .FirstOrDefault(plan => ClusterRun.Run(plan).Findings.Any(found => found.Check.StartsWith(check, StringComparison.Ordinal)));
 
         Assert.NotNull(failing);
+        output.WriteLine($"seed {failing.Seed} finds {bug}");
         Assert.Empty(s_withoutBug.GetOrAdd(failing.Seed, static seed => ClusterRun.Run(RunPlan.For(seed)).Findings));
     }
 

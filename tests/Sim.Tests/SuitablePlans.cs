@@ -30,5 +30,12 @@ internal static class SuitablePlans
         _ => true,
     };
 
+    /// <summary>The seed that is tried first, for bugs that take minutes to find. If it no longer finds its bug, the test only takes
+    /// longer, and prints the seed that does.</summary>
+    public static ulong LastFinderOf(PlantedBug? bug) => bug switch
+    {
+        _ => 0,
+    };
+
     private static int Count(RunPlan plan, FaultKind kind) => plan.Faults.Count(fault => fault.Kind == kind);
 }

@@ -5,7 +5,7 @@ using Etcd.Foundation.Platform;
 
 namespace Etcd.Networking.Dns;
 
-/// <summary>Asks the name servers of the machine for what .NET's resolver does not tell: SRV records, and all names of an address.</summary>
+/// <summary>Asks the name servers of the machine for what the system's resolver does not tell: SRV records, and all names of an address.</summary>
 /// <remarks>Blocks: for a start, a command or a thread that may wait, not for a request.</remarks>
 public sealed class DnsClient(ResolverSettings settings)
 {

@@ -149,6 +149,7 @@ public static class WalReader
         {
             Metadata = replay.Metadata ?? [],
             HardState = replay.HardState,
+            IsTagged = replay.Tag != StateTag.None,
             Entries = replay.Entries,
             Torn = torn,
             IgnoredFiles = ignored,

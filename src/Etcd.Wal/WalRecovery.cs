@@ -12,6 +12,9 @@ public sealed record WalContents
     /// <summary>The last one; empty if there is none.</summary>
     public required HardState HardState { get; init; }
 
+    /// <summary>Whether the last hard state has this server's tag, which Go's etcd never writes.</summary>
+    public bool IsTagged { get; init; }
+
     /// <summary>Entries after the start snapshot, index ascending by one, superseded ones left out.</summary>
     public required IReadOnlyList<Entry> Entries { get; init; }
 

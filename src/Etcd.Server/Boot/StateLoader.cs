@@ -92,7 +92,8 @@ internal sealed class StateLoader(
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             ulong committed = recovery.HardState.Commit;
             RepeatedEntries.Prepare(rooms, recovery.Entries.TakeWhile(entry => entry.Index <= committed));
-            rooms.LastIndexOfGo = isFromGo && recovery.Entries is [.., var last] ? last.Index : 0;
+            // A power cut can also take the checksums of our own database.
+            rooms.LastIndexOfGo = isFromGo && !recovery.Contents.IsTagged && recovery.Entries is [.., var last] ? last.Index : 0;
             MemoryStorage entries = FillStorage(start, recovery);
             return new BootedMember
             {

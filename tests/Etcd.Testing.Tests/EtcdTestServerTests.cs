@@ -95,7 +95,7 @@ public sealed class EtcdTestServerTests
                 return await Assert.ThrowsAsync<EtcdClientException>(() => stranger.Kv.PutAsync("a", "c", Cancellation));
             },
             static failure => failure.Fault is not null);
-        Assert.Equal(("TLS", false), (refused.Step, refused.MayHaveBeenCarriedOut));
+        Assert.True(refused is { Step: "TLS", MayHaveBeenCarriedOut: false }, refused.ToString());
         Assert.Contains("certificate", refused.Cause, StringComparison.Ordinal);
         // Only an alert shows that waiting does not help.
         Assert.True(refused.IsLasting || !Os.IsLinux);

@@ -32,15 +32,14 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
             // A server that has already closed the connection fails the next write before the first read.
-            await ThrowIfTlsAsync().ConfigureAwait(false);
+            await ExplainEndAsync().ConfigureAwait(false);
             throw;
         }
         if (!waitsForServer || await _preface.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))
             return;
         if (cancellationToken.IsCancellationRequested)
             throw NoConnectionException.WithoutPreface("i/o timeout");
-        await ThrowIfTlsAsync().ConfigureAwait(false);
-        throw NoConnectionException.WithoutPreface("EOF");
+        await ExplainEndAsync().ConfigureAwait(false);
     }
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
@@ -53,7 +52,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
             _preface.EndWait(hasArrived: false);
-            await ThrowIfTlsAsync().ConfigureAwait(false);
+            await ExplainEndAsync().ConfigureAwait(false);
             throw;
         }
         // The HTTP stack waits for data with an empty buffer. Such a read always returns 0, which does not mean that the server has hung up.
@@ -61,8 +60,18 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
             return count;
         _preface.EndWait(hasArrived: count > 0 && buffer.Span[0] != TlsAlert);
         if (!_preface.HasArrived)
-            await ThrowIfTlsAsync().ConfigureAwait(false);
+            await ExplainEndAsync().ConfigureAwait(false);
         return count;
+    }
+
+    /// <summary>For a connection that ends before the server's preface. The HTTP stack may report the reader's failure or the writer's.
+    /// </summary>
+    /// <exception cref="NoConnectionException">It is certain that no request was sent.</exception>
+    private async ValueTask ExplainEndAsync()
+    {
+        await ThrowIfTlsAsync().ConfigureAwait(false);
+        if (waitsForServer)
+            throw NoConnectionException.WithoutPreface("EOF");
     }
 
     /// <exception cref="NoConnectionException">The server answers a TLS greeting.</exception>

@@ -5,7 +5,8 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A client's TLS connection that reports why a server closes it.</summary>
 /// <remarks>In TLS 1.3 a client's handshake is done before the server has looked at its certificate, so the refusal comes with the first read.
-/// So the write of the preface waits for the <see cref="ServerPreface"/>, as in Go's client, and fails with the cause.
+/// So the write of the preface waits for the <see cref="ServerPreface"/>, as in Go's client. Both fail with the cause, because the HTTP
+/// stack may report either.
 /// A server without OpenSSL 3 sends no alert, and only closes the connection.</remarks>
 internal sealed class SecureStream(Stream transport) : SslStream(transport)
 {
@@ -13,8 +14,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
 
     private readonly ServerPreface _preface = new();
     private volatile NoConnectionException? _refused;
-    private volatile bool _isClosed;
-    private bool _hasWritten;
+    private volatile bool _hasWritten;
 
     /// <summary>Does the TLS handshake.</summary>
     /// <param name="transport">Disposed if the handshake fails.</param>
@@ -46,7 +46,8 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         {
             int count = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             (hasArrived, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
-            _isClosed = !hasArrived && !hasOnlyWaited;
+            if (!hasArrived && !hasOnlyWaited)
+                ThrowIfNothingWasSent();
             return count;
         }
         catch (IOException problem) when (TlsAlerts.In(problem) is { } alert)
@@ -56,7 +57,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         }
         catch (IOException)
         {
-            _isClosed = true;
+            ThrowIfNothingWasSent();
             throw;
         }
         finally
@@ -86,9 +87,13 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         await _preface.WaitAsync(s_patience, cancellationToken).ConfigureAwait(false);
         if (_refused is { } refused)
             throw refused;
-        // A later write may have carried a request.
-        if (_isClosed && !_hasWritten)
-            throw NoConnectionException.ClosedAfterHandshake();
         _hasWritten = true;
+    }
+
+    /// <summary>For a server that has closed the connection. A write after the preface may have carried a request.</summary>
+    private void ThrowIfNothingWasSent()
+    {
+        if (!_hasWritten)
+            throw _refused = NoConnectionException.ClosedAfterHandshake();
     }
 }

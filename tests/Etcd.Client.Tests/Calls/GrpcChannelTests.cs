@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using Etcd.Client.Tests.Fakes;
 using Etcd.Grpc;
@@ -273,6 +274,25 @@ public class GrpcChannelTests
         NoConnectionException problem = await Assert.ThrowsAsync<NoConnectionException>(() => CallAsync(channel));
 
         Assert.Equal((ConnectionFault.ServerSpeaksTls, "TLS", true), (problem.Fault, problem.Step, problem.Fault.IsLasting()));
+    }
+
+    /// <summary>The HTTP stack reports the failure of its reader in place of its writer's, if the reader is first.</summary>
+    [Theory]
+    [InlineData(true, ConnectionFault.ClosedAfterHandshake)]
+    [InlineData(false, ConnectionFault.Silent)]
+    public async Task Unary_ServerClosesBeforeItsPreface_WasNotSent(bool hasTls, ConnectionFault fault)
+    {
+        using var server = new TlsServer { SpeaksTls = hasTls };
+        for (int round = 0; round < 30; round++)
+        {
+            SslClientAuthenticationOptions? tls = hasTls ? new() { RemoteCertificateValidationCallback = server.IsOwn } : null;
+            var options = new GrpcChannelOptions { Tls = tls, WaitsForServer = true };
+            using var channel = new GrpcChannel(new GrpcTarget("127.0.0.1", server.Port), options);
+
+            NoConnectionException problem = await Assert.ThrowsAsync<NoConnectionException>(() => CallAsync(channel));
+
+            Assert.True(problem.Fault == fault, problem.ToString());
+        }
     }
 
     private sealed class Trail(string name) : Interceptor

@@ -27,6 +27,12 @@ internal sealed class TlsServer : IDisposable
 
     public string Endpoint => $"127.0.0.1:{Port}";
 
+    /// <summary>If false, it closes each connection at once.</summary>
+    public bool SpeaksTls { get; init; } = true;
+
+    public bool IsOwn(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        _certificate.RawData.AsSpan().SequenceEqual(certificate?.GetRawCertData());
+
     public void Dispose()
     {
         _listener.Dispose();
@@ -40,8 +46,15 @@ internal sealed class TlsServer : IDisposable
             while (true)
             {
                 using TcpClient peer = await _listener.AcceptTcpClientAsync();
+                if (!SpeaksTls)
+                    continue;
                 await using var secure = new SslStream(peer.GetStream());
-                await secure.AuthenticateAsServerAsync(_certificate).ContinueWith(static _ => { }, TaskScheduler.Default);
+                var options = new SslServerAuthenticationOptions
+                {
+                    ServerCertificate = _certificate,
+                    ApplicationProtocols = [SslApplicationProtocol.Http2],
+                };
+                await secure.AuthenticateAsServerAsync(options).ContinueWith(static _ => { }, TaskScheduler.Default);
             }
         }
         catch (Exception problem) when (problem is SocketException or ObjectDisposedException or InvalidOperationException)

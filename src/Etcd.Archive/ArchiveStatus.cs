@@ -30,6 +30,9 @@ public sealed record ArchiveStatus
 
     public DateTimeOffset? LastBaseTime { get; init; }
 
+    /// <summary>This member is the writer, and the newest base has the keys that its database has.</summary>
+    public bool HasBaseWithPresentKeys { get; init; }
+
     /// <summary>By which this member deletes while it is the writer; zero keeps everything.</summary>
     public TimeSpan Retention { get; init; }
 

@@ -75,6 +75,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         if (status.SetupIndex is { } setupIndex)
             response.SetupIndex = setupIndex;
         (response.Fenced, response.Forked) = (status.Fence is not null, status.Fork is not null);
+        response.HasBaseWithPresentKeys = status.HasBaseWithPresentKeys;
         response.AheadRevision = status.Ahead?.Revision ?? 0;
         if (status.Fence is { } fence)
             response.Problems.Add(new ArchiveFault { Message = fence.Message, Fix = fence.Fix });

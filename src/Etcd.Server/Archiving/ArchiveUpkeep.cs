@@ -82,11 +82,18 @@ internal sealed class ArchiveUpkeep(
     public async Task ProveAsync()
     {
         // What was read before the last proof ended does not show it.
-        for (Timeline? outdated = null; ;)
+        Timeline? outdated = null;
+        for (string? triedBase = null; ;)
         {
             await clock.DelayAligned(s_jobInterval, stopping);
             if (survey.Timeline is not { } timeline || timeline == outdated || readHead() is not { } head)
                 continue;
+            // A failure says nothing about a newer base, which may have other keys.
+            if (timeline.Bases is [.., var last] && last.Name != triedBase)
+            {
+                triedBase = last.Name;
+                _proving.Clear();
+            }
             if (!ArchiveSchedule.IsProofDue(timeline, head.Header, options.Archive) || HasOtherKeys(timeline))
             {
                 _proving.Clear();
@@ -99,11 +106,12 @@ internal sealed class ArchiveUpkeep(
         }
     }
 
+    /// <inheritdoc cref="ArchiveSchedule.HasOtherKeys"/>
+    public bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, source.Rooms.Backend.Key);
+
     private TimeSpan LongestRead(SegmentHeader head) =>
         head.WriterId == source.MemberId || ArchiveSchedule.LastBase(survey.Timeline, head) is null
         || (!options.Keys.IsEmpty && survey.HasPlainData(head) != false) ? s_longestRead : s_followersRead;
-
-    private bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, source.Rooms.Backend.Key);
 
     // A base is encrypted exactly if its anchor is.
     private bool IsBaseDue(SegmentHeader head) =>

@@ -114,6 +114,7 @@ internal sealed class Archiver
                 Spans = lost is not null && spans.Count > 0 ? [spans[0] with { FollowsGap = true }, .. spans.Skip(1)] : spans,
                 Lag = lagsSince is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
                 Bases = timeline?.Bases.Count ?? 0,
+                HasBaseWithPresentKeys = hasBase && _segments.IsWriter && !_upkeep.HasOtherKeys(timeline!),
                 LastBaseTime = timeline?.Bases is [.., var last] ? last.Mark.Time : null,
                 Retention = _options.Archive.Retention,
                 ProofInterval = _options.Archive.ProofInterval,

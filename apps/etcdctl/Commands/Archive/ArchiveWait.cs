@@ -22,6 +22,9 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
     /// <summary>The last that was read; null if the cluster has no archive, or does not tell this user.</summary>
     public ArchiveStatusResponse? Status { get; private set; }
 
+    /// <summary>The change has replaced keys, so it is in the archive only with a new base.</summary>
+    public bool NeedsNewBase { get; init; }
+
     /// <summary>Runs a change that takes access away, and waits if the cluster has an archive. Go's etcdctl has these commands too, so
     /// they print nothing more in any other cluster.</summary>
     /// <param name="newLogin">The user whose password the change sets, who may be the caller.</param>
@@ -91,19 +94,20 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         ulong index = Math.Max(first.AppliedIndex, status.AppliedIndex);
         IList<Member> members = (await client.Cluster.ListAsync(isSerializable: true, cancellationToken)).Members;
         long began = TimeProvider.System.GetTimestamp();
-        while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index))
+        // An archive that has a problem may be the wrong one, such as a bare mount point. The change itself may end the problem.
+        while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index)
+            || (NeedsNewBase && !status.HasBaseWithPresentKeys) || DoubtIn(status) is not null)
         {
             if (!status.Starting && DoubtIn(status) is not null && TimeProvider.System.GetElapsedTime(began) > s_limitWithProblem)
                 break;
             await Task.Delay(s_pause, cancellationToken);
-            // Only the writer knows of the set-up. The user's endpoint may be the only way to it.
+            // Only the writer knows of the set-up and the bases. The user's endpoint may be the only way to it.
             string? url = status.WriterId != first.Header.MemberId || client.Endpoints.Count > 1
                 ? members.FirstOrDefault(one => one.ID == status.WriterId)?.ClientURLs.FirstOrDefault()
                 : null;
             Status = status = await AskWriterAsync(url, cancellationToken)
                 ?? await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
         }
-        // An archive that has a problem may be the wrong one, such as a bare mount point.
         return DoubtIn(status);
     }
 

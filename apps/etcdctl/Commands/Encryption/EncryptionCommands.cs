@@ -88,7 +88,7 @@ internal static class EncryptionCommands
             invocation.Terminal.Out.Flush();
         }
         if (waits)
-            await new ArchiveWait(invocation, client).RunAsync("would use only what was written with the earlier keys");
+            await new ArchiveWait(invocation, client) { NeedsNewBase = true }.RunAsync("would need the earlier keys");
         var report = new EncryptionReport(members);
         invocation.Report(static () => "", report.ToJson);
         if (!invocation.WritesJson)

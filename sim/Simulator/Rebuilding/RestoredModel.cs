@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Simulation.Checkers;
@@ -38,10 +39,34 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
     }
 
     /// <summary>A restore stops at its revision, and a survivor's log is applied to its end.</summary>
-    private static Access? FindAccess(AuthView restored, World lost, Promise promise) => lost.Rights.States
-        .Where((_, index) => lost.States.Model[index].Revision is var revision
-            && (promise.MemberId is null ? revision == promise.Revision : revision >= promise.Revision))
-        .DefaultIfEmpty(lost.Rights.Newest).Distinct().LastOrDefault(access => IsSame(access, restored));
+    private static Access? FindAccess(AuthView restored, World lost, Promise promise)
+    {
+        Access[] promised = [.. lost.Rights.States
+            .Where((_, index) => lost.States.Model[index].Revision is var revision
+                && (promise.MemberId is null ? revision == promise.Revision : revision >= promise.Revision))
+            .DefaultIfEmpty(lost.Rights.Newest).Distinct()];
+        IEnumerable<Access> withRemovals = promised.Where(_ => lost.Plan.IsManaged).SelectMany(then => lost.Rights.States.Distinct()
+            .Where(later => later.Revision > then.Revision).Select(later => WithLaterRemovals(then, later, restored)));
+        return promised.LastOrDefault(access => IsSame(access, restored)) ?? withRemovals.FirstOrDefault(one => IsSame(one, restored));
+    }
+
+    /// <summary>In a managed cluster, what has ended after the restored moment stays ended, and the list of certified keys is the later
+    /// one. Nothing else of the later state is restored.</summary>
+    private static Access WithLaterRemovals(Access then, Access later, AuthView restored)
+    {
+        string[] ended =
+            [.. then.Roles.Keys.Except(later.Roles.Keys).Where(static role => role.StartsWith("client:", StringComparison.Ordinal))];
+        return then with
+        {
+            Revision = Math.Max(then.Revision + 1, restored.Revision),
+            Roles = then.Roles.RemoveRange(ended).SetItem(IssuedList.RoleName, later.Roles.GetValueOrDefault(IssuedList.RoleName) ?? []),
+            Users = then.Users.Clear().AddRange(then.Users
+                .Where(user => later.Users.ContainsKey(user.Key) && !user.Value.Roles.Overlaps(ended))
+                .Select(user => KeyValuePair.Create(user.Key, later.HasRole(user.Key, Access.Root)
+                    ? user.Value
+                    : user.Value with { Roles = user.Value.Roles.Remove(Access.Root) }))),
+        };
+    }
 
     private static bool IsSame(Access model, AuthView view) => (model.IsOn, model.Revision) == (view.Enabled, view.Revision)
         && model.Users.Keys.SequenceEqual(view.Users.Keys) && model.Roles.Keys.SequenceEqual(view.Roles.Keys)

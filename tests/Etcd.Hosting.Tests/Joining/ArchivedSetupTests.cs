@@ -57,6 +57,19 @@ public sealed class ArchivedSetupTests : IDisposable
     }
 
     [Fact]
+    public async Task Version1_WithAdministrators_HasThem_AndAnEarlierOneHasNone()
+    {
+        StoredSetup earlier = (await FindAsync())!;
+        byte[] payload = File.ReadAllBytes(Path.Combine(s_golden, "../setup-administrators"));
+
+        ArchivedSetup setup = NewestSetup.Parse(earlier with { Payload = payload }).Content;
+
+        Assert.Equal(["alice", "app", "root"], setup.Users);
+        Assert.Equal(["alice", "root"], setup.Administrators);
+        Assert.Empty(NewestSetup.Parse(earlier).Content.Administrators);
+    }
+
+    [Fact]
     public async Task PlainOne_InAnEncryptedArchive_IsNotUsed()
     {
         StoredSetup real = (await FindAsync())!;

@@ -30,7 +30,8 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     public async Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken)
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, "/members", content: null, cancellationToken);
-        return answer.RequireOk().Json(static (json, answer) => new PeerMembers(answer.ClusterId, AnswerJson.Members(json)));
+        return answer.RequireOk().Json(static (json, answer) =>
+            new PeerMembers(answer.ClusterId, AnswerJson.Members(json)) { Encrypts = answer.Encrypts });
     }
 
     public async Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken)

@@ -62,4 +62,19 @@ public sealed class NewMemberSecretTests
 
         await site.RunAsync("! grep -r marker-4711 b");
     }
+
+    [Fact]
+    public async Task FounderWithoutTheKey_DoesNotStartBesideOneThatHasIt()
+    {
+        static string Founder(string name, int host) => $"etcd --name {name} --data-dir {name} "
+            + $"--listen-client-urls http://$NET.{host}:2379 --advertise-client-urls http://$NET.{host}:2379 "
+            + $"--listen-peer-urls http://$NET.{host}:2380 --initial-advertise-peer-urls http://$NET.{host}:2380 "
+            + "--initial-cluster a=http://$NET.1:2380,b=http://$NET.2:2380";
+        using var site = new Machines();
+        site.StartProgram("a", $"{Founder("a", 1)} $KEY");
+        await site.UntilAsync("curl -s -m 5 $NET.1:2380/members", "peerURLs");
+
+        await site.FailAsync($"timeout 60 {Founder("b", 2)}", "would store it in plain text", "--encryption-key");
+        await site.StartAsync("b", $"{Founder("b", 2)} $KEY");
+    }
 }

@@ -18,7 +18,9 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     {
         self.SilentUrls.Add(peerUrl);
         PeerMembers members = await AskAsync(
-            peerUrl, static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members)), cancellationToken);
+            peerUrl,
+            static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members) { Encrypts = !answers.WrappedKey.IsEmpty }),
+            cancellationToken);
         self.SilentUrls.Remove(peerUrl);
         return members;
     }

@@ -17,6 +17,9 @@ internal sealed record PeerAnswer(string Question, HttpStatusCode Status, ulong 
     private const int MaxBytes = 64 * 1024 * 1024;
     private const int MaxQuotedCharacters = 200;
 
+    /// <inheritdoc cref="PeerHeaders.Encrypts"/>
+    public bool Encrypts { get; init; }
+
     /// <summary>Without the line end.</summary>
     public string Text => Encoding.UTF8.GetString(Body).TrimEnd('\n');
 
@@ -24,7 +27,10 @@ internal sealed record PeerAnswer(string Question, HttpStatusCode Status, ulong 
     {
         string? cluster = response.Headers.TryGetValues(PeerHeaders.ClusterId, out IEnumerable<string>? values) ? values.FirstOrDefault() : null;
         _ = ulong.TryParse(cluster, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong clusterId);
-        return new PeerAnswer(question, response.StatusCode, clusterId, await ReplyText.ReadAsync(response, MaxBytes, cancellationToken));
+        return new PeerAnswer(question, response.StatusCode, clusterId, await ReplyText.ReadAsync(response, MaxBytes, cancellationToken))
+        {
+            Encrypts = response.Headers.Contains(PeerHeaders.Encrypts),
+        };
     }
 
     /// <exception cref="PeerCallException">It is a refusal.</exception>

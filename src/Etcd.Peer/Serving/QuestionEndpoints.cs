@@ -39,6 +39,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         if (!HttpMethods.IsGet(http.Request.Method))
             return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         SetClusterId(http);
+        if (!answers.WrappedKey.IsEmpty)
+            http.Response.Headers[PeerHeaders.Encrypts] = "true";
         return WriteMembersAsync(http);
     }
 

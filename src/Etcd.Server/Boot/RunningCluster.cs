@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.GoText;
 using Etcd.Networking.Dns;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -26,7 +27,7 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
     }
 
     /// <summary>If a running cluster knows this member already, the member is not new: it has lost its data.</summary>
-    /// <exception cref="BootException">The cluster knows this member already.</exception>
+    /// <exception cref="BootException">The cluster knows this member already, or encrypts while this member has no key.</exception>
     public async Task CheckNotBootstrappedAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
         // All of them: the first to respond may have lost its data as well.
@@ -36,6 +37,8 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         {
             if (found is not null)
                 CheckNeverRan(found, self.Id);
+            if (found is { Encrypts: true } && options.Keys.IsEmpty)
+                throw KeysAtStart.PlainNewcomer();
         }
     }
 

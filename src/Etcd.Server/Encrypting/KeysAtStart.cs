@@ -57,12 +57,12 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
         while (!peers.HasHeard && clock.GetElapsedTime(asked) > PeerQuestions.QuickLimit / 2
             && clock.GetElapsedTime(began) < s_newcomerPatience);
         if (peers.Encrypting > 0)
-        {
-            throw new BootException(
-                "the cluster encrypts its data, and this new member would store it in plain text",
-                "give it the same --encryption-key as the other members, and start again");
-        }
+            throw PlainNewcomer();
     }
+
+    public static BootException PlainNewcomer() => new(
+        "the cluster encrypts its data, and this new member would store it in plain text",
+        "give it the same --encryption-key as the other members, and start again");
 
     // One member with a wrong key must not keep out those with the right one.
     private async Task RejectIfTheKeyIsAnotherAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)

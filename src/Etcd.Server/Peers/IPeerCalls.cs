@@ -79,6 +79,9 @@ public enum DatabaseCondition
 /// <param name="ClusterId">0 if the answer did not say.</param>
 public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Members)
 {
+    /// <summary>Whether the member that responds encrypts its data.</summary>
+    public bool Encrypts { get; init; }
+
     /// <summary>A member has client URLs from the moment that it serves.</summary>
     public bool HasRun(ulong memberId) => Members.Any(member => member.Id == memberId && member.ClientUrls.Count > 0);
 }

@@ -58,6 +58,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
+        Route("/logout", Costs.Small, call => OnlyAsync(call, LogOutAsync, HttpMethods.Post)),
         new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Console, IsPrefix = true },
     ];
 
@@ -69,12 +70,15 @@ public sealed class WebConsole : IAsyncDisposable
         _asker.Dispose();
     }
 
-    private static Task OnlyGetAsync(HttpCall call, Func<HttpCall, Task> handler)
+    private static Task OnlyGetAsync(HttpCall call, Func<HttpCall, Task> handler) =>
+        OnlyAsync(call, handler, HttpMethods.Get, HttpMethods.Head);
+
+    private static Task OnlyAsync(HttpCall call, Func<HttpCall, Task> handler, params string[] methods)
     {
-        if (HttpMethods.IsGet(call.Context.Request.Method) || HttpMethods.IsHead(call.Context.Request.Method))
+        if (methods.Contains(call.Context.Request.Method, StringComparer.OrdinalIgnoreCase))
             return handler(call);
         call.Context.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
-        call.Context.Response.Headers.Allow = "GET, HEAD";
+        call.Context.Response.Headers.Allow = string.Join(", ", methods);
         return Task.CompletedTask;
     }
 
@@ -117,6 +121,21 @@ public sealed class WebConsole : IAsyncDisposable
         });
     }
 
+    private async Task LogOutAsync(HttpCall call)
+    {
+        try
+        {
+            await _member.LogOutAsync(Callers.TokenOf(call) ?? "", call.CancellationToken);
+            call.Context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+        catch (EtcdException failure)
+        {
+            call.Context.Response.StatusCode =
+                failure.Error == EtcdError.InvalidAuthToken ? StatusCodes.Status400BadRequest : StatusCodes.Status503ServiceUnavailable;
+            await JsonAnswer.SendAsync(call.Context, json => json.WriteString("message", failure.Error.Message));
+        }
+    }
+
     /// <summary>Until the member has caught up, it does not know whether authentication is on. Without a quorum it never does, so root's
     /// certificate gets in, which could also take a snapshot at this point.</summary>
     private async ValueTask<EtcdError?> AdmitEarlyAsync(Call call) =>
@@ -124,8 +143,10 @@ public sealed class WebConsole : IAsyncDisposable
             ? null
             : EtcdError.NotReady;
 
-    private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(
-        Root + path, call => OnlyGetAsync(call, handler))
+    private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) =>
+        Route(path, cost, call => OnlyGetAsync(call, handler), right);
+
+    private HttpRoute Route(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(Root + path, call => handler(call))
     {
         Right = call =>
         {

@@ -21,6 +21,9 @@ public static class GrpcHeaders
     /// <summary>With <c>true</c>, a change of password fails for a user without one. Go's etcd reports success, and sets none.</summary>
     public const string NeedsPassword = "etcd-needs-password";
 
+    /// <summary>With <c>true</c>, a login gives a token that the console's log-out can end.</summary>
+    public const string Session = "etcd-session";
+
     /// <summary>Whether a content type is <c>application/grpc</c>, alone or followed by <c>+subtype</c> or <c>;parameters</c>.</summary>
     public static bool IsGrpc(string? contentType) =>
         contentType is not null

@@ -232,8 +232,13 @@ public interface IMember
 
     /// <summary>Logs a user in: checks the password and replicates the login.</summary>
     /// <param name="memory">Of the client's connection, which spares a password that was right before the slow check; null to check each time.</param>
+    /// <param name="beginsSession">Whether <see cref="LogOutAsync"/> can end the token.</param>
     /// <returns>The token.</returns>
-    ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken);
+    ValueTask<string> AuthenticateAsync(
+        string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken);
+
+    /// <summary>Ends the token of a session at every member. Fails for any other token.</summary>
+    ValueTask LogOutAsync(string token, CancellationToken cancellationToken);
 
     /// <summary>bcrypt text (base64) of a new password, with the member's cost, computed off the request threads.</summary>
     ValueTask<string> HashPasswordAsync(string password, CancellationToken cancellationToken);

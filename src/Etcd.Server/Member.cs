@@ -516,8 +516,11 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation?.RotateAsync(cancellationToken) ?? Task.FromException<EncryptionStatus>(
             new KeyException(KeyError.Missing, "this member does not encrypt its files", "start it with --encryption-key"));
 
-    public ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken) =>
-        _logins.AuthenticateAsync(userName, password, memory, cancellationToken);
+    public ValueTask<string> AuthenticateAsync(
+        string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken) =>
+        _logins.AuthenticateAsync(userName, password, memory, beginsSession, cancellationToken);
+
+    public ValueTask LogOutAsync(string token, CancellationToken cancellationToken) => _logins.LogOutAsync(token, cancellationToken);
 
     public ValueTask<string> HashPasswordAsync(string password, CancellationToken cancellationToken) => _logins.HashAsync(password, cancellationToken);
 

@@ -12,6 +12,7 @@ public sealed class DoorTests
     [
         ("gRPC's health service is open to all, and shows only whether the member serves",
             ["/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/List", "/grpc.health.v1.Health/Watch"]),
+        ("a log-out ends only the token that it brings, and LogoutTests of Etcd.Hosting.Tests has its callers", ["/console/logout"]),
     ];
 
     public static TheoryData<int> Seeds()

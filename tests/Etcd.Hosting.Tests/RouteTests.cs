@@ -31,6 +31,7 @@ public sealed partial class RouteTests : IDisposable
         new("GET", "/console/data/watches", Right.User),
         new("GET", "/console/data/limits", Right.User),
         new("GET", "/console/data/user", Right.User),
+        new("POST", "/console/logout", Right.User),
         new("GET", "/console/data/scenes", Right.User),
         new("GET", "/console/data/frames", Right.User),
         new("POST", "/v3/cluster/member/list", Right.User, Body: "{}"),

@@ -14,6 +14,7 @@ internal sealed class UserLoad
     private readonly SimRandom _chance;
     private readonly Administrator _administrator;
     private readonly Visitor[] _visitors;
+    private readonly SessionUser _sessionUser;
 
     /// <summary>What each member had before its last change. The user who gets a new password is the most likely to call.</summary>
     private readonly Dictionary<SimMember, AuthView> _unchanged = [];
@@ -22,11 +23,13 @@ internal sealed class UserLoad
     {
         (_world, _chance, _administrator) = (world, SimRandom.For(world.Plan.Seed, "users"), new Administrator(world));
         _visitors = [.. RandomRights.Users.Select(user => new Visitor(user, world, _administrator))];
+        _sessionUser = new SessionUser(world);
     }
 
     public void Start()
     {
         _administrator.Start();
+        _sessionUser.Start();
         Array.ForEach(_visitors, static visitor => visitor.Start());
     }
 
@@ -69,6 +72,7 @@ internal sealed class UserLoad
     /// <summary>What a member remembers of its callers is from before the snapshot.</summary>
     public void TookSnapshot(SimMember machine)
     {
+        _sessionUser.Try(machine);
         if (machine.Running is { } member && _world.Rights.States.ElementAtOrDefault((int)member.AppliedIndex) is { } before
             && before.Revision != member.Auth.Current.Revision)
         {

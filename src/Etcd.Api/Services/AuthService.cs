@@ -116,7 +116,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         AuthenticateRequest request = call.Parse(AuthenticateRequest.Parser);
         LoginMemory memory = _memories.GetOrCreateValue(call.Connection);
         string password = PasswordText.Restore(request.Password, call.Message.Span);
-        string token = await member.AuthenticateAsync(request.Name, password, memory, call.CancellationToken);
+        bool beginsSession = call.GetHeader(GrpcHeaders.Session) is "true";
+        string token = await member.AuthenticateAsync(request.Name, password, memory, beginsSession, call.CancellationToken);
         call.Caller = new Caller(request.Name, Credentials.Password);
         call.WriteMessage(new AuthenticateResponse { Header = headers.Create(), Token = token });
         return GrpcStatus.Ok;

@@ -33,7 +33,8 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         return new JwtSettings(key, ttl);
     }
 
-    public JwtTokens Open(TimeProvider clock, Logger log) => new(Key, Ttl, clock, log);
+    public JwtTokens Open(TimeProvider clock, Logger log, long maxSessionBytes) =>
+        new(Key, Ttl, new SimpleTokens(clock, Ttl, maxSessionBytes), clock, log);
 
     private static (byte[] PublicKey, byte[] PrivateKey, TimeSpan Ttl, string Method) Load(IReadOnlyDictionary<string, string> options, Logger log)
     {

@@ -17,8 +17,10 @@ namespace Etcd.Server.Tokens;
 /// </code>
 /// Nothing is replicated or remembered, so a token works on every member that has the key, and dies with its time or with the
 /// next change of users and rights. As in Go's etcd, that change ends only its access to keys. The claim <c>etcd-login</c> is ours: it is a
-/// digest of the user's password hash, so that a new password ends the token for every call.</remarks>
-internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Logger log) : TokenProvider, ITokenDirectory
+/// digest of the user's password hash, so that a new password ends the token for every call. So is <c>etcd-session</c>: it is a simple token,
+/// and the signed one is valid only as long as that is.</remarks>
+internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions, TimeProvider clock, Logger log)
+    : TokenProvider, ITokenDirectory
 {
     /// <summary>Longer ones are refused unread.</summary>
     private const int MaxTokenChars = 16 * 1024;
@@ -29,6 +31,7 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
     private readonly ConcurrentDictionary<string, Claims> _verified = new(StringComparer.Ordinal);
     private readonly string _header = Base64Url.EncodeToString(Encoding.UTF8.GetBytes($$"""{"alg":"{{key.Method}}","typ":"JWT"}"""));
     private AppliedLogins? _logins;
+    private ITokenDirectory? _openSessions;
 
     public string Kind => key.PublicKey is { } bytes
         ? $"jwt {key.Method} with key {Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 4)}"
@@ -36,13 +39,30 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
 
     public override EtcdError? WhyNobodyCanLogIn => key.CanSign ? null : EtcdError.VerifyOnlyKey;
 
+    public override long Bytes => sessions.Bytes;
+
     public override ITokenDirectory CreateDirectory(AppliedLogins logins)
     {
-        _logins = logins;
+        (_logins, _openSessions) = (logins, sessions.CreateDirectory(logins));
         return this;
     }
 
-    public override string Sign(string userName, ulong authRevision, ByteString? passwordHash = null)
+    public override EtcdError? Assign(string userName, string simpleToken, ulong index, ulong authRevision, out string token) =>
+        SimpleTokens.IsSession(simpleToken)
+            ? sessions.Assign(userName, simpleToken, index, authRevision, out token)
+            : base.Assign(userName, simpleToken, index, authRevision, out token);
+
+    public override ulong? FindSession(string token) => Verify(token)?.Session is { } session ? sessions.FindSession(session) : null;
+
+    public override void EndSession(ulong loginIndex) => sessions.EndSession(loginIndex);
+
+    public override void EndSessions() => sessions.EndSessions();
+
+    public override void Enable() => sessions.Enable();
+
+    public override void Disable() => sessions.Disable();
+
+    public override string Sign(string userName, ulong authRevision, ByteString? passwordHash = null, string? session = null)
     {
         var payload = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(payload))
@@ -51,6 +71,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
             writer.WriteNumber("exp", (clock.GetUtcNow() + ttl).ToUnixTimeSeconds());
             if (passwordHash is not null)
                 writer.WriteString("etcd-login", DigestOf(passwordHash));
+            if (session is not null)
+                writer.WriteString("etcd-session", session);
             writer.WriteNumber("revision", authRevision);
             writer.WriteString("username", userName);
             writer.WriteEndObject();
@@ -72,13 +94,12 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
         }
         if (!claims.AreValidAt(clock.GetUtcNow()))
             return new ValueTask<Identity?>((Identity?)null);
-        return IsOfFormerPassword(claims)
-            ? ValueTask.FromException<Identity?>(new EtcdException(EtcdError.AuthOldRevision))
-            : new ValueTask<Identity?>(new Identity(claims.UserName, claims.Revision));
+        return claims.Session is null ? Identify(claims) : IdentifyInSessionAsync(claims, cancellationToken);
     }
 
     public override void Sweep()
     {
+        sessions.Sweep();
         DateTimeOffset now = clock.GetUtcNow();
         foreach ((string token, Claims claims) in _verified)
         {
@@ -86,6 +107,13 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
                 _verified.TryRemove(token, out _);
         }
     }
+
+    private ValueTask<Identity?> Identify(Claims claims) => IsOfFormerPassword(claims)
+        ? ValueTask.FromException<Identity?>(new EtcdException(EtcdError.AuthOldRevision))
+        : new ValueTask<Identity?>(new Identity(claims.UserName, claims.Revision));
+
+    private async ValueTask<Identity?> IdentifyInSessionAsync(Claims claims, CancellationToken cancellationToken) =>
+        await _openSessions!.FindAsync(claims.Session!, cancellationToken) is null ? null : await Identify(claims);
 
     /// <summary>The hash has a secret salt, so its digest does not help to guess the password.</summary>
     private static string DigestOf(ByteString passwordHash) => Base64Url.EncodeToString(SHA256.HashData(passwordHash.Span).AsSpan(0, 12));
@@ -145,7 +173,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
     /// <param name="Expires">Seconds since 1970; a token without is good for ever, as in etcd.</param>
     /// <param name="NotBefore">Seconds since 1970.</param>
     /// <param name="Login">Null in the tokens of Go's etcd and of other issuers.</param>
-    private sealed record Claims(string UserName, ulong Revision, double Expires, double NotBefore, string? Login)
+    /// <param name="Session">Null unless a log-out can end the token.</param>
+    private sealed record Claims(string UserName, ulong Revision, double Expires, double NotBefore, string? Login, string? Session)
     {
         public bool AreValidAt(DateTimeOffset now)
         {
@@ -168,7 +197,10 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
                 // Compat: Go reads any JSON number as float64 and cuts it off.
                 double number = revision.GetDouble();
                 string? login = root.TryGetProperty("etcd-login", out JsonElement digest) ? digest.ToString() : null;
-                return number is >= 0 and < ulong.MaxValue ? new Claims(user.GetString()!, (ulong)number, expires, notBefore, login) : null;
+                string? session = root.TryGetProperty("etcd-session", out JsonElement simple) ? simple.ToString() : null;
+                return number is >= 0 and < ulong.MaxValue
+                    ? new Claims(user.GetString()!, (ulong)number, expires, notBefore, login, session)
+                    : null;
             }
             catch (Exception malformed) when (malformed is JsonException or InvalidOperationException) // The latter for a name that is not UTF-8.
             {

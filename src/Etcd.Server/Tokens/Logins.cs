@@ -20,9 +20,11 @@ internal sealed class Logins(
     private readonly PasswordWorkers _workers = new();
 
     /// <param name="memory">Passwords that were right on this connection before; null to check each time.</param>
+    /// <param name="beginsSession">Whether <see cref="LogOutAsync"/> can end the token.</param>
     /// <returns>The token.</returns>
     /// <exception cref="EtcdException">Authentication is off, or user and password do not go together.</exception>
-    public async ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken)
+    public async ValueTask<string> AuthenticateAsync(
+        string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -33,7 +35,8 @@ internal sealed class Logins(
             await CheckPasswordAsync(view, userName, password, memory, cancellationToken);
             if (tokens.WhyNobodyCanLogIn is { } reason)
                 throw new EtcdException(reason);
-            var request = new InternalAuthenticateRequest { Name = userName, SimpleToken = SimpleTokens.NewPrefix() };
+            string prefix = beginsSession ? SimpleTokens.NewSessionPrefix() : SimpleTokens.NewPrefix();
+            var request = new InternalAuthenticateRequest { Name = userName, SimpleToken = prefix };
             ApplyResult result = await proposer.ProposeAsync(RequestKind.Authenticate, request.ToByteArray(), Identity.None, cancellationToken);
             if (result.Error is { } error)
                 throw new EtcdException(error);
@@ -41,9 +44,20 @@ internal sealed class Logins(
             if (auth.Current.Revision != view.Revision)
                 continue;
             string simple = AuthenticateResponse.Parser.ParseFrom(result.Body.Span).Token;
-            return tokens.Sign(userName, view.Revision, view.PasswordHashOf(userName))
+            return tokens.Sign(userName, view.Revision, view.PasswordHashOf(userName), beginsSession ? simple : null)
                 ?? (capabilities.HasGoMemberFrom(ClusterVersion.V35) ? SimpleTokens.AsGoSpellsIt(simple) : simple);
         }
+    }
+
+    /// <summary>See <see cref="IMember.LogOutAsync"/>.</summary>
+    public async ValueTask LogOutAsync(string token, CancellationToken cancellationToken)
+    {
+        ulong loginIndex = tokens.FindSession(token) ?? throw new EtcdException(EtcdError.InvalidAuthToken);
+        ApplyResult result =
+            await proposer.ProposeAsync(RequestKind.Authenticate, Logout.Of(loginIndex).ToByteArray(), Identity.None, cancellationToken);
+        // The entry ends as a failed login. Switching authentication off has ended all sessions.
+        if (result.Error is { } error && error != EtcdError.AuthFailed && error != EtcdError.AuthNotEnabled)
+            throw new EtcdException(error);
     }
 
     /// <returns>base64 of the bcrypt text, as it travels in the log.</returns>

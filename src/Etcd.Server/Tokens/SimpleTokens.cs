@@ -14,6 +14,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
 {
     private const int PrefixLength = 16, TokenBytes = 256;
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+    private const string SessionMark = "session-";
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromSeconds(300);
 
     private readonly TimeSpan _ttl = ttl > TimeSpan.Zero ? ttl : s_defaultTtl;
@@ -29,6 +30,11 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
 
     /// <summary>The random half of a new token.</summary>
     public static string NewPrefix() => SecureRandom.GetText(Letters, PrefixLength);
+
+    /// <summary>The same for a session, which is a token that a log-out can end.</summary>
+    public static string NewSessionPrefix() => SessionMark + NewPrefix();
+
+    public static bool IsSession(string token) => token.StartsWith(SessionMark, StringComparison.Ordinal);
 
     /// <returns>Null if the token does not end in an index.</returns>
     public static ulong? IndexOf(string token) => token.LastIndexOf('.') is >= 0 and var dot
@@ -61,6 +67,15 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
             }
         }
     }
+
+    public override ulong? FindSession(string token) =>
+        Array.Find([token, WithIndex(token, IndexOf(token) + 1)], _tokens.ContainsKey) is { } known && IsSession(known)
+            ? IndexOf(known)
+            : null;
+
+    public override void EndSession(ulong loginIndex) => End(token => IsSession(token) && IndexOf(token) == loginIndex);
+
+    public override void EndSessions() => End(IsSession);
 
     public override void Enable()
     {
@@ -109,6 +124,12 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
     }
 
     private static string WithIndex(string token, ulong? index) => index is null ? token : $"{token[..token.LastIndexOf('.')]}.{index}";
+
+    private void End(Func<string, bool> isChosen)
+    {
+        foreach (string token in _tokens.Keys.Where(isChosen))
+            _tokens.TryRemove(token, out _);
+    }
 
     private void Forget(int count)
     {

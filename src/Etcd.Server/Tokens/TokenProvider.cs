@@ -31,7 +31,7 @@ internal abstract class TokenProvider : IAuthTokens
             case "jwt" when !OpenSslLibrary.IsPresent:
                 throw new BootException($"--auth-token jwt needs OpenSSL: {OpenSslLibrary.Problem}", OpenSslLibrary.Fix);
             case "jwt":
-                return JwtSettings.Read(options, protection ?? KeyProtection.None, log).Open(clock, log);
+                return JwtSettings.Read(options, protection ?? KeyProtection.None, log).Open(clock, log, maxSimpleBytes);
             default:
                 log.Warn("unknown token type", ("type", type), ("error", InvalidOptions));
                 throw Refuse($"--auth-token: token type \"{type}\" is none of simple, jwt");
@@ -46,7 +46,11 @@ internal abstract class TokenProvider : IAuthTokens
 
     /// <summary>Makes the token of a login that has been applied, where tokens are signed rather than remembered.</summary>
     /// <returns>Null if the token is the one that applying the login gave.</returns>
-    public virtual string? Sign(string userName, ulong authRevision, ByteString? passwordHash = null) => null;
+    /// <param name="session">What applying the login gave, if it has begun a session.</param>
+    public virtual string? Sign(string userName, ulong authRevision, ByteString? passwordHash = null, string? session = null) => null;
+
+    /// <summary>The index of the login that began this token's session. Null if it has none, or that has ended.</summary>
+    public virtual ulong? FindSession(string token) => null;
 
     /// <summary>Memory of the tokens that it remembers.</summary>
     public virtual long Bytes => 0;
@@ -63,6 +67,14 @@ internal abstract class TokenProvider : IAuthTokens
     }
 
     public virtual void InvalidateUser(string userName)
+    {
+    }
+
+    public virtual void EndSession(ulong loginIndex)
+    {
+    }
+
+    public virtual void EndSessions()
     {
     }
 

@@ -53,6 +53,7 @@ public sealed class AuthStore
     /// <exception cref="Foundation.CorruptException">A record cannot be read.</exception>
     public void Reload()
     {
+        _tokens.EndSessions();
         AuthView loaded = Load();
         // The skipped entries may have ended any token, and switching authentication off and on leaves no trace but the revision.
         if (!loaded.Enabled || loaded.Revision != _current.Revision)
@@ -110,6 +111,8 @@ public sealed class AuthStore
         token = "";
         if (!_current.Enabled)
             return EtcdError.AuthNotEnabled;
+        if (Logout.LoginIndexOf(request) is { } loginIndex)
+            _tokens.EndSession(loginIndex);
         if (!_current.Users.TryGetValue(request.Name, out User? user) || user.Options is { NoPassword: true })
             return EtcdError.AuthFailed;
         return _tokens.Assign(request.Name, request.SimpleToken, index, _current.Revision, out token);

@@ -17,6 +17,16 @@ public interface IAuthTokens
     /// <summary>Password changed or user deleted: all tokens of the user end.</summary>
     void InvalidateUser(string userName);
 
+    /// <summary>A user has logged out: the session ends that the login at this index began.</summary>
+    void EndSession(ulong loginIndex)
+    {
+    }
+
+    /// <summary>A snapshot has replaced entries, which may have ended any session.</summary>
+    void EndSessions()
+    {
+    }
+
     /// <summary>Authentication was switched on (also at start-up).</summary>
     void Enable();
 

@@ -126,7 +126,11 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public ValueTask DefragmentAsync(CancellationToken cancellationToken) => throw NotScripted();
 
-    public ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken) => throw NotScripted();
+    public ValueTask<string> AuthenticateAsync(
+        string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken) =>
+        throw NotScripted();
+
+    public ValueTask LogOutAsync(string token, CancellationToken cancellationToken) => throw NotScripted();
 
     public ValueTask<string> HashPasswordAsync(string password, CancellationToken cancellationToken) => throw NotScripted();
 

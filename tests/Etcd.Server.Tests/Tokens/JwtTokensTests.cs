@@ -117,7 +117,7 @@ public sealed class JwtTokensTests
         return token[..at] + (token[at] == 'A' ? 'B' : 'A') + token[(at + 1)..];
     }
 
-    private JwtTokens Tokens(JwtKey key) => new(key, TimeSpan.FromMinutes(5), _clock, Logger.None);
+    private JwtTokens Tokens(JwtKey key) => new JwtSettings(key, TimeSpan.FromMinutes(5)).Open(_clock, Logger.None, long.MaxValue);
 
     /// <summary>Keys for a method, the same each time: an RSA key takes long to make.</summary>
     internal static (byte[] PublicPem, byte[] PrivatePem) KeysFor(string method) => s_keys.GetOrAdd(method, static method => new(() => MakeKeys(method))).Value;

@@ -26,6 +26,22 @@ public sealed class SimpleTokensTests
     }
 
     [Fact]
+    public void EndSession_InEitherSpelling_EndsOnlyThatToken_AndASnapshotEndsNoOrdinaryOne()
+    {
+        _tokens.Assign("alice", SimpleTokens.NewSessionPrefix(), 41, 1, out string earlier);
+        _tokens.Assign("alice", SimpleTokens.NewSessionPrefix(), 42, 1, out string session);
+        _tokens.Assign("alice", SimpleTokens.NewPrefix(), 43, 1, out string ordinary);
+        string[] Valid() => Array.FindAll([earlier, session, ordinary], token => _tokens.Find(token) is not null);
+
+        Assert.Equal([42, 42, null], ((string[])[session, SimpleTokens.AsGoSpellsIt(session), ordinary]).Select(_tokens.FindSession));
+        _tokens.EndSession(42);
+        _tokens.EndSession(43);
+        Assert.Equal([earlier, ordinary], Valid());
+        _tokens.EndSessions();
+        Assert.Equal([ordinary], Valid());
+    }
+
+    [Fact]
     public void Find_EachUse_ExtendsTheLife()
     {
         _tokens.Assign("alice", "a", 1, 1, out string token);

@@ -336,9 +336,22 @@ public sealed class AuthStoreTests
         Assert.Null(_auth.Current.CheckRead(new Identity("root", _auth.Current.Revision + 5), "a"u8, "\0"u8));
     }
 
+    /// <summary>These are the bytes of version 1 in the log.</summary>
+    [Fact]
+    public void Authenticate_ALogout_EndsItsSessionAndFailsAsInGo()
+    {
+        byte[] golden = [0x1a, 11, .. "logout-1:42"u8];
+        EnableWithRoot();
+        _tokens.Calls.Clear();
+
+        Assert.Equal(golden, Logout.Of(42).ToByteArray());
+        Assert.Equal(EtcdError.AuthFailed, _auth.Authenticate(InternalAuthenticateRequest.Parser.ParseFrom(golden), 50, out _));
+        Assert.Equal(["end session 42"], _tokens.Calls);
+    }
+
     [Theory]
-    [InlineData(true, new[] { "disable", "enable" })]
-    [InlineData(false, new[] { "enable" })]
+    [InlineData(true, new[] { "end sessions", "disable", "enable" })]
+    [InlineData(false, new[] { "end sessions", "enable" })]
     public void Reload_SnapshotMayHideThatTokensHaveEnded_EndsThem(bool wasSwitchedOff, string[] expected)
     {
         EnableWithRoot();

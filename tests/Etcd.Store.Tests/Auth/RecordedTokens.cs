@@ -20,6 +20,10 @@ internal sealed class RecordedTokens : IAuthTokens
 
     public void InvalidateUser(string userName) => Calls.Add(Failure is null ? $"invalidate {userName}" : throw Failure);
 
+    public void EndSession(ulong loginIndex) => Calls.Add($"end session {loginIndex}");
+
+    public void EndSessions() => Calls.Add("end sessions");
+
     public void Enable() => Calls.Add("enable");
 
     public void Disable() => Calls.Add("disable");

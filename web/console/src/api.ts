@@ -42,6 +42,7 @@ const changed = notifier();
 
 /** The user of a certificate or of etcdctl, who needs no login. Undefined until the member has said so. */
 let givenUser: string | undefined;
+let logOutProblem = '';
 
 /** Who is logged in, in this tab and until it is closed. */
 export const session = {
@@ -68,15 +69,32 @@ export const session = {
   onChange: changed.subscribe,
   async logIn(name: string, password: string): Promise<void> {
     sessionStorage.removeItem(tokenKey);
-    const { token } = await call<{ token: string }>('auth/authenticate', { name, password });
+    const body = JSON.stringify({ name, password });
+    const response = await send('/v3/auth/authenticate', { method: 'POST', body }, { 'Grpc-Metadata-Etcd-Session': 'true' });
+    const { token }: { token: string } = await response.json();
+    logOutProblem = '';
     sessionStorage.setItem(tokenKey, token);
     sessionStorage.setItem(userKey, name);
     changed.notify();
   },
-  logOut(): void {
+  /** Why the last log-out has left its token valid; empty if it has not. */
+  get logOutProblem(): string {
+    return logOutProblem;
+  },
+  /** Ends the token at the members. The tab forgets it first, because it may be closed before they respond. */
+  async logOut(): Promise<void> {
+    const headers = session.headers;
     sessionStorage.removeItem(tokenKey);
     sessionStorage.removeItem(userKey);
+    const ending = headers.Authorization && send('/console/logout', { method: 'POST', keepalive: true }, headers);
     changed.notify();
+    try {
+      await ending;
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 401) return;
+      logOutProblem = `This tab has forgotten your token, but the cluster may accept it until it expires: ${(error as Error).message}.`;
+      changed.notify();
+    }
   },
 };
 
@@ -99,8 +117,7 @@ async function refusal(response: Response): Promise<ApiError> {
 }
 
 /** A request with the token. If that has ended, it is dropped, and the page asks for the password. */
-async function send(url: string, init: RequestInit): Promise<Response> {
-  const headers = session.headers;
+async function send(url: string, init: RequestInit, headers = session.headers): Promise<Response> {
   const response = await fetchFromMember(url, { ...init, headers }).catch((error) => {
     throw init.signal?.aborted ? error : new Error('the member does not answer');
   });

@@ -241,8 +241,19 @@ await part('log-in: a user with few rights', {}, async (page) => {
   await page.locator('pre', { hasText: 'secret' }).waitFor();
   await page.getByRole('link', { name: 'Overview' }).click();
   await page.getByRole('heading', { name: 'Healthy' }).waitFor();
+  const headers = { Authorization: await page.evaluate('sessionStorage.getItem("etcd-token")') };
+  const statusOfToken = async () => (await fetch(`${server.Url}/console/data/user`, { headers })).status;
+  expect(await statusOfToken(), 200, 'the token before the log-out');
+  const ended = page.waitForResponse('**/console/logout');
   await page.getByRole('button', { name: /log out/ }).click();
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  await ended;
+  expect(await statusOfToken(), 401, 'the token after the log-out');
+
+  await logIn(page, 'root');
+  await page.route('**/console/logout', (route) => route.fulfill({ status: 503, json: { message: 'etcdserver: no leader' } }));
+  await page.getByRole('button', { name: /log out/ }).click();
+  await page.getByText('may accept it until it expires: etcdserver: no leader').waitFor();
 });
 
 await part('security: what may a user do', {}, async (page) => {

@@ -1,9 +1,11 @@
 import { useState } from 'preact/hooks';
 import { session } from '../api';
+import { useShared } from '../shared';
 
 export function LogIn() {
   const [problem, setProblem] = useState(session.canLogOut ? 'Your log-in has ended. Log in again to continue where you were.' : '');
   const [busy, setBusy] = useState(false);
+  const logOutProblem = useShared(() => session.logOutProblem, session.onChange);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
@@ -29,9 +31,9 @@ export function LogIn() {
         Password
         <input name="password" type="password" autocomplete="current-password" required />
       </label>
-      {problem && (
+      {(problem || logOutProblem) && (
         <p class="problem" role="alert">
-          {problem}
+          {problem || logOutProblem}
         </p>
       )}
       <button class="main" disabled={busy}>

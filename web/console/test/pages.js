@@ -242,7 +242,7 @@ await part('log-in: a user with few rights', {}, async (page) => {
   await page.getByRole('link', { name: 'Overview' }).click();
   await page.getByRole('heading', { name: 'Healthy' }).waitFor();
   const headers = { Authorization: await page.evaluate('sessionStorage.getItem("etcd-token")') };
-  const statusOfToken = async () => (await fetch(`${server.Url}/console/data/user`, { headers })).status;
+  const statusOfToken = async () => (await fetch(`${server}/console/data/user`, { headers })).status;
   expect(await statusOfToken(), 200, 'the token before the log-out');
   const ended = page.waitForResponse('**/console/logout');
   await page.getByRole('button', { name: /log out/ }).click();

@@ -120,7 +120,11 @@ internal sealed class Visitor
             Create(stream);
         else if (Chance.Chance(2000))
             stream.Send(new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = Chance.Below(3) } });
+        else if (Chance.Chance(3000))
+            AskForProgress(stream);
     }
+
+    private static void AskForProgress(WatchConnection stream) => stream.Send(new WatchRequest { ProgressRequest = new() });
 
     private WatchConnection Open(int slot, SimMember machine, Login who, ApiClient client)
     {
@@ -147,12 +151,14 @@ internal sealed class Visitor
         return watch;
     }
 
-    /// <summary>A slow client may also cancel the watch while its events wait.</summary>
+    /// <summary>A slow client may also ask for progress, or cancel the watch, while its events wait.</summary>
     private void Endanger(WatchConnection stream, WatchCreateRequest watch)
     {
         if (!Chance.Chance(2000) || !HasRight(stream.Who, watch))
             return;
         _administrator.Revoke(User, watch);
+        for (int left = Chance.Below(4); left > 0; left--)
+            _client.Process.After(Chance.Milliseconds(100, 2000), "progress", () => AskForProgress(stream));
         var cancel = new WatchRequest { CancelRequest = new WatchCancelRequest { WatchId = watch.WatchId } };
         if (Chance.Chance(5000))
             _client.Process.After(Chance.Milliseconds(100, 2000), "cancel", () => stream.Send(cancel));

@@ -16,6 +16,17 @@ public sealed class PosixShellTests
     };
 
     [Theory]
+    [InlineData("/etc/etcd/ssl/ca.pem", "/etc/etcd/ssl/ca.pem")]
+    [InlineData("127.0.0.1,::1,a.example", "127.0.0.1,::1,a.example")]
+    [InlineData("a b", "'a b'")]
+    [InlineData("*.example", "'*.example'")]
+    [InlineData("it's", @"'it'\''s'")]
+    [InlineData("", "''")]
+    [InlineData("$(rm x)", "'$(rm x)'")]
+    public void Quote_Word_ShellReadsItBack(string word, string quoted) =>
+        Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: false));
+
+    [Theory]
     [InlineData("a\nb", @"$'a\012b'")]
     [InlineData("\e[8m'; id #\\", @"$'\033[8m\047; id #\134'")]
     [InlineData("\u202eä1", @"$'\342\200\256ä1'")]

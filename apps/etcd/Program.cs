@@ -42,7 +42,8 @@ internal static class Program
         catch (Exception problem)
         {
             BootException failure = StartFailure.Explain(problem);
-            return Print(StandardStream.OpenError(), $"etcd: {failure.Message}\n({failure.Fix})\n", failure.ExitCode);
+            string text = Cli.Text.TerminalText.Lines($"etcd: {failure.Message}\n({failure.Fix})\n", arguments);
+            return Print(StandardStream.OpenError(), text, failure.ExitCode);
         }
     }
 

@@ -12,7 +12,10 @@ public sealed class ByteWriter(Stream target)
     private readonly Lock _lock = new();
     private int _used;
 
-    public void Write(string text) => Write(GoString.Encode(text));
+    /// <summary>If it is set, all text goes through it. Bytes stay as they are.</summary>
+    internal Func<string, string>? Escape { get; set; }
+
+    public void Write(string text) => Write(GoString.Encode(Escape?.Invoke(text) ?? text));
 
     public void WriteLine(string text) => Write(text + "\n");
 

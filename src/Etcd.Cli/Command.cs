@@ -1,3 +1,5 @@
+using Etcd.Cli.Text;
+
 namespace Etcd.Cli;
 
 /// <summary>One command of the tree: how it is used, what it takes, what it does.</summary>
@@ -83,11 +85,15 @@ public sealed class Command<TRun>
     }
 
     /// <summary>Calls <see cref="Run"/>, and prints its outcome. With <c>-w json</c>, an own command prints only its result on standard
-    /// output.</summary>
+    /// output. All other text of an own command, its errors included, has control characters escaped.</summary>
     public async Task ExecuteAsync(TRun run)
     {
         if (IsOwn && run.Format == "json")
             run.ReserveOutputForJson();
+        string[] typed = IsOwn ? [.. run.Arguments, .. run.Flags.All.SelectMany(static flag => flag.Values)] : [];
+        Func<string, string>? escape = IsOwn ? text => TerminalText.Lines(text, typed) : null;
+        run.Terminal.Out.Escape = PrintsFile ? null : escape;
+        run.Terminal.Error.Escape = escape;
         try
         {
             await Run!(run);

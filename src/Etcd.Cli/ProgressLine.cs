@@ -4,8 +4,6 @@ namespace Etcd.Cli;
 /// a log. A short command shows nothing. Thread-safe.</summary>
 public sealed class ProgressLine : IDisposable
 {
-    private const string EraseLine = "\r\e[K";
-
     private static readonly TimeSpan s_onScreen = TimeSpan.FromMilliseconds(250), s_inLog = TimeSpan.FromSeconds(5);
 
     private static readonly Lock s_lock = new();
@@ -23,12 +21,16 @@ public sealed class ProgressLine : IDisposable
         _timer = clock.CreateTimer(_ => Draw(), state: null, period, period);
     }
 
+    private static ReadOnlySpan<byte> EraseLine => "\r\e[K"u8;
+
     /// <summary>Warns for code that does not know whether a line is being shown.</summary>
     public static void WarnFromAnyThread(Terminal terminal, string warning)
     {
         lock (s_lock)
         {
-            terminal.Error.WriteLine($"{(terminal.IsErrorOnScreen() ? EraseLine : "")}warning: {warning}");
+            if (terminal.IsErrorOnScreen())
+                terminal.Error.Write(EraseLine);
+            terminal.Error.WriteLine($"warning: {warning}");
             terminal.Error.Flush();
         }
     }
@@ -91,7 +93,9 @@ public sealed class ProgressLine : IDisposable
             try
             {
                 _terminal.Out.Flush();
-                _terminal.Error.Write(_isScreen ? EraseLine + describe() : describe() + "\n");
+                if (_isScreen)
+                    _terminal.Error.Write(EraseLine);
+                _terminal.Error.Write(_isScreen ? describe() : describe() + "\n");
                 _terminal.Error.Flush();
                 _isDrawn = _isScreen;
             }

@@ -11,6 +11,18 @@ public static class TerminalText
     /// <summary>Writes each byte of such a character as <c>\xNN</c>. Text that has been through it does not change again.</summary>
     public static string Printable(string line) => Escape(GoString.Encode(line), escapesBackslash: false);
 
+    /// <summary>The same for text that has lines and tabs of its own.</summary>
+    /// <param name="names">Words that the text may repeat. A line break inside one of them is escaped too.</param>
+    public static string Lines(string text, IEnumerable<string> names)
+    {
+        // A path may be repeated in another form, so each of its parts counts as well.
+        foreach (string name in names.Where(HasLineBreak).SelectMany(static name => name.Split('/').Prepend(name)).Where(HasLineBreak))
+            text = text.Replace(name, Printable(name), StringComparison.Ordinal);
+        return string.Join('\n', text.Split('\n').Select(static line => string.Join('\t', line.Split('\t').Select(Printable))));
+
+        static bool HasLineBreak(string name) => name.AsSpan().Trim('\n').Contains('\n');
+    }
+
     /// <summary>Also escapes the backslash, so that different names never look alike.</summary>
     public static string Name(ReadOnlySpan<byte> name) => Escape(name, escapesBackslash: true);
 

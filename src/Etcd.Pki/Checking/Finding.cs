@@ -1,3 +1,4 @@
+using Etcd.Cli.Text;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
@@ -47,5 +48,6 @@ public sealed record Finding(FindingLevel Level, string Subject, string Text, st
 
     /// <summary>For people: one line, and a second one with the cure.</summary>
     public override string ToString() =>
-        $"{LevelName,-8}{Subject}: {Text}\n" + (Cure.Length > 0 ? $"        fix: {Cure}\n" : "");
+        TerminalText.Printable($"{LevelName,-8}{Subject}: {Text}") + "\n"
+        + (Cure.Length > 0 ? $"        fix: {TerminalText.Printable(Cure)}\n" : "");
 }

@@ -28,7 +28,7 @@ internal sealed record ArchiveUrl(Cloud? Cloud, string Bucket, string Path)
         // One of Azure's connection strings has its key after an equals sign.
         throw Malformed(
             $"\"{(url.Split('=') is [var start, _, ..] ? $"{start}={Secrets.Hidden}" : url)}\" is not the URL of an archive",
-            isLocal ? $"write {PosixShell.Quote(FileScheme + url)}"
+            isLocal ? ShellLine.Of($"write {FileScheme + url}")
             : meant != Cloud.S3 || url.StartsWith("http", StringComparison.Ordinal) ? meant.Advice
             : Forms);
     }

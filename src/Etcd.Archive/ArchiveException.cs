@@ -30,6 +30,7 @@ public sealed class ArchiveException(ArchiveError error, string message, string 
     internal static ArchiveException Damaged(IObjectStore store, string name, string problem, Exception? cause = null) => new(
         ArchiveError.Damaged,
         $"{store.Url.TrimEnd('/')}/{name} {problem}",
-        $"put the original object back, or choose a moment that does not need it; `etcdutl archive verify {PosixShell.Quote(store.Url)}` lists all damage",
+        ShellLine.Of($"put the original object back, or choose a moment that does not need it; "
+            + $"`etcdutl archive verify {store.Url}` lists all damage"),
         cause);
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
-using Etcd.Pki.Text;
+using Etcd.Foundation;
 
 namespace Etcd.Doctor;
 
@@ -37,7 +37,7 @@ internal sealed class Commands(IReadOnlyList<string> etcdctl, IReadOnlyList<stri
         bool namesUser = words.ToArray().Any(IsUser);
         IEnumerable<string> start = etcdctl.Where(word => !namesUser || !IsUser(word));
         string[] all = [.. start, .. endpoint.Length > 0 ? [$"--endpoints={endpoint}"] : Array.Empty<string>(), .. words];
-        return string.Join(' ', all.Select(ShellWord.Quote));
+        return ShellLine.Of($"{all}");
     }
 
     private static bool IsUser(string word) => word.StartsWith("--user=", StringComparison.Ordinal);

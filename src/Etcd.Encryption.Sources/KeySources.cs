@@ -135,7 +135,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
         VaultSource.Scheme => new VaultSource(text, environment),
         TokenUri.Scheme => new TokenSource(TokenUri.Parse(text, environment)),
         _ when File.Exists(text) =>
-            throw Invalid.Key($"the encryption key {text} has no scheme", $"write {PosixShell.Quote($"file:{text}")}"),
+            throw Invalid.Key($"the encryption key {text} has no scheme", ShellLine.Of($"write {$"file:{text}"}")),
         // The text is not repeated: it may be the key itself.
         _ => throw Invalid.Key("the encryption key does not begin with file:, vault: or pkcs11:", Forms),
     };

@@ -2,6 +2,7 @@ using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Sealing;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server;
@@ -81,7 +82,8 @@ internal sealed record MemberPki(string CaDirectory, MemberCertificates Certific
             return;
         throw files is RealFileSystem && AccessProblem.FindForReading(folder) is { } closed
             ? new BootException(
-                $"cannot reach --ca-dir {folder}: {closed.Reason}", $"chgrp {closed.User} {closed.Path} && chmod g+x {closed.Path}")
+                $"cannot reach --ca-dir {folder}: {closed.Reason}",
+                ShellLine.Of($"chgrp {closed.User} {closed.Path:path} && chmod g+x {closed.Path:path}"))
             : new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
     }
 }

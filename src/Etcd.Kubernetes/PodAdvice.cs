@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 using Etcd.Server;
@@ -24,7 +25,8 @@ internal sealed class PodAdvice(MemberOptions pod) : Advice
 
     public override string SeparateCopy(MemberOptions options, DataOrigin origin) => origin == DataOrigin.Duplicate
         ? "give the copy peer URLs of its own; if this pod is the original, it starts once DNS leads to it"
-        : $"to make these pods a cluster of their own, run `{_host.Kubectl} set env statefulset/{StatefulSet.Split(pod.Name)?.Set} "
+        : "to make these pods a cluster of their own, "
+            + ShellLine.Of($"run `{_host.Kubectl:ready} set env statefulset/{StatefulSet.Split(pod.Name)?.Set ?? "NAME"} ")
             + "ETCD_STATEFULSET_SEPARATE_COPY=true` or install the chart with separateCopy=true, and delete the pods";
 
     public override string Delete(MemberOptions options, string path) => ReplaceByName(options);

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 using Etcd.Server.Boot;
 
@@ -22,7 +23,8 @@ internal static class PodNamespace
             return null;
         return new BootException(
             $"this pod is a copy: it runs in the namespace {actual}, and its settings have the addresses of the namespace {advertised}",
-            $"give the copy its own addresses, and then delete its pods: kubectl --namespace {actual} get statefulset {set.Name} "
-                + $"--output yaml | sed 's/[.]{advertised}[.]svc/.{actual}.svc/g' | kubectl replace --filename -");
+            "give the copy its own addresses, and then delete its pods: "
+                + ShellLine.Of($"kubectl --namespace {actual} get statefulset {set.Name} "
+                + $"--output yaml | sed {$"s/[.]{advertised}[.]svc/.{actual}.svc/g"} | kubectl replace --filename -"));
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Foundation;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -67,7 +68,8 @@ internal sealed class StatefulSet(MemberOptions options, IKubernetes? kubernetes
             return;
         throw new BootException(
             $"the StatefulSet {Name} has ordinals.start={first}, and its pods must be numbered from 0",
-            $"run: kubectl --namespace {kubernetes.Namespace} patch statefulset {Name} --patch " + """'{"spec":{"ordinals":null}}'""");
+            ShellLine.Of($"run: kubectl --namespace {kubernetes.Namespace} patch statefulset {Name} --patch ")
+                    + """'{"spec":{"ordinals":null}}'""");
     }
 
     /// <returns>The claims that pods beyond the replicas have left. Nobody can say whether those volumes are empty.</returns>

@@ -21,7 +21,8 @@ public static class MemberChecksums
         {
             throw new OfflineException(
                 mismatch.Message,
-                $"start the member, which repairs itself if it can. To take the file as it is, damage included: rm {checksums}", mismatch);
+                ShellLine.Of($"start the member, which repairs itself if it can. To take the file as it is, damage included: "
+                    + $"rm {checksums:path}"), mismatch);
         }
     }
 

@@ -1,8 +1,8 @@
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Text;
 using Etcd.Settings;
 
 namespace Etcd.Restoring;
@@ -16,7 +16,7 @@ internal static class KeyFlag
 
     /// <summary>For a command that is printed; empty if the flag was not given. A PIN is never printed.</summary>
     public static string Repeat(FlagSet flags) => flags.Text(Name) is { Length: > 0 } keys
-        ? $" --{Name} {(keys.Contains("pin-value", StringComparison.Ordinal) ? "KEY" : ShellWord.Quote(keys))}"
+        ? ShellLine.Of($" --{Name} {(keys.Contains("pin-value", StringComparison.Ordinal) ? "KEY" : keys)}")
         : "";
 
     /// <param name="ofMember">Counts if neither flag nor variable is set.</param>

@@ -50,7 +50,7 @@ internal static class RestoreFlags
     {
         if (Directory.Exists(source))
         {
-            string url = PosixShell.Quote($"file://{Path.GetFullPath(source)}");
+            string url = ShellLine.Of($"{"file://" + Path.GetFullPath(source)}");
             throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write {url}");
         }
         if (RestoreSource.IsArchive(source))

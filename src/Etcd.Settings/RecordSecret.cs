@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+
 namespace Etcd.Settings;
 
 /// <summary>The Secret that names a StatefulSet's cluster, and the commands that change it.</summary>
@@ -11,5 +13,5 @@ public sealed record RecordSecret(string Namespace, string Name)
     public string CommandToRecord(ulong clusterId) =>
         Patch($$$"""{"stringData":{"{{{ClusterIdKey}}}":"{{{(clusterId == 0 ? "" : $"{clusterId:x}")}}}"}}""");
 
-    private string Patch(string json) => $"kubectl patch secret {Name} --namespace {Namespace} -p '{json}'";
+    private string Patch(string json) => ShellLine.Of($"kubectl patch secret {Name} --namespace {Namespace} -p {json}");
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Etcd.Foundation;
 using YamlDotNet.Core;
 
 namespace Etcd.Settings;
@@ -18,7 +19,7 @@ public static class SettingsText
     {
         string assignment = $@"^[ \t]*(export[ \t]+)?{name}[ \t]*=(.*\\\n)*.*";
         string rest = Ended(Regex.Replace(text, assignment, CommentOut, RegexOptions.Multiline, s_matchLimit));
-        return value is null ? rest : $"{rest}{(exports ? "export " : "")}{name}=\"{Escape(value)}\"\n";
+        return value is null ? rest : $"{rest}{(exports ? "export " : "")}{name}={SettingsValue.ForEnvironment(value)}\n";
     }
 
     /// <param name="section">Null for the top level.</param>
@@ -34,11 +35,6 @@ public static class SettingsText
         return text[..block.Index] + WithKey(block.Value + "\n", indent, key, yaml) + text[(block.Index + block.Length + 1)..];
     }
 
-    /// <summary>A YAML string on one line.</summary>
-    public static string Quote(string value) => value.Any(NeedsEscape)
-        ? $"\"{string.Concat(value.Select(EscapeForYaml))}\""
-        : $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
-
     /// <returns>Null if it is not a YAML map.</returns>
     public static YamlMap? ParseYaml(string text)
     {
@@ -53,11 +49,6 @@ public static class SettingsText
         }
     }
 
-    /// <summary>YAML rejects these between single quotes, or takes them for line breaks.</summary>
-    private static bool NeedsEscape(char letter) => char.IsControl(letter) || letter is '\u2028' or '\u2029' or '\ufeff' or >= '\ufffe';
-
-    private static string EscapeForYaml(char letter) => NeedsEscape(letter) || letter is '"' or '\\' ? $"\\u{(int)letter:x4}" : $"{letter}";
-
     private static string WithKey(string text, string indent, string key, string? yaml) =>
         Regex.Replace(text, BlockOf(indent, key), CommentOut, RegexOptions.Multiline, s_matchLimit)
         + (yaml is null ? "" : $"{indent}{key}: {yaml}\n");
@@ -70,7 +61,4 @@ public static class SettingsText
     private static string CommentOut(Match lines) => "# " + lines.Value.Replace("\n", "\n# ", StringComparison.Ordinal);
 
     private static string Ended(string text) => text is "" or [.., '\n'] ? text : text + "\n";
-
-    private static string Escape(string value) =>
-        string.Concat(value.Select(static letter => letter is '"' or '\\' or '`' or '$' ? $"\\{letter}" : $"{letter}"));
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Etcd.Foundation;
 
 namespace Etcd.Settings;
 
@@ -15,7 +16,7 @@ public sealed partial record SkippedLine(string Path, string Name, string Proble
         if (followsComment)
             return new(path, name, $"before version 254, systemd {skips}, as the comment above ends with \\", "remove that backslash");
         return line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries) is ["export", ..] && name.Length > 0
-            ? new(path, name, $"systemd {skips}, which begins with export", $@"sed -i -E 's/^\s*export\s+//' '{path}'")
+            ? new(path, name, $"systemd {skips}, which begins with export", ShellLine.Of($@"sed -i -E 's/^\s*export\s+//' {path:path}"))
             : new(path, name, $"systemd {skips}, which is not NAME=value", "write variables, such as ETCD_DATA_DIR=DIR for --data-dir");
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
@@ -33,12 +34,12 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
     /// <summary>The step that gives a credential of this member another secret.</summary>
     public static string HowToChange(string name) => FindUnmanaged(name) is { } path
         ? $"replace {path}, and keep a copy of it"
-        : AsRoot($"etcd secret set {name} -", "secret");
+        : AsRoot(ShellLine.Of($"etcd secret set {name} -"), "secret");
 
     /// <summary>The step that adds an encryption key to a credential of this member.</summary>
     public static string HowToAddKey(string name) => FindUnmanaged(name) is { } path
         ? $"put both keys into {path}, each on a line of its own"
-        : AsRoot($"etcd secret add {name} -", "key");
+        : AsRoot(ShellLine.Of($"etcd secret add {name} -"), "key");
 
     /// <summary>Whether only this machine's TPM decrypts it; null if the file is unreadable or of an unknown kind.</summary>
     public bool? NeedsTpm() => !IsEncrypted ? false : NeedsTpm(ReadBytes());

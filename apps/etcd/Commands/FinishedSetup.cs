@@ -7,7 +7,6 @@ using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Protocol.Rpc;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
 
@@ -20,8 +19,8 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
     private static readonly string[] s_compared =
         ["name", "initial-advertise-peer-urls", "advertise-client-urls", "other-names", "data-dir", "ca-dir"];
 
-    private string JoinAgain => $"stop it, move {Quote(Path.Combine(folder.DataDirectory, "member"))} away if it exists, "
-        + $"and run `etcd join` with a token from `etcdctl member invite {PosixShell.Quote(plan.Name)}`";
+    private string JoinAgain => ShellLine.Of($"stop it, move {Path.Combine(folder.DataDirectory, "member")} away if it exists, "
+        + $"and run `etcd join` with a token from `etcdctl member invite {plan.Name}`");
 
     /// <exception cref="JoinException">It is not that member, or the cluster does not confirm it.</exception>
     public async Task VerifyAsync(Invitation? invitation, CancellationToken cancellationToken)
@@ -44,7 +43,8 @@ internal sealed class FinishedSetup(MemberPlan plan, MemberFolder folder, Member
         {
             throw new JoinException(
                 $"the cluster has {plan.Name} at {string.Join(", ", self.PeerURLs)}, not at {folder.PeerUrl}",
-                $"if the member has moved, and this is not a copy: etcdctl member update {record.Id:x} --peer-urls={folder.PeerUrl}");
+                ShellLine.Of($"if the member has moved, and this is not a copy: "
+                    + $"etcdctl member update {record.Id:x} --peer-urls={folder.PeerUrl}"));
         }
     }
 

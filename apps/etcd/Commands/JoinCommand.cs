@@ -5,6 +5,7 @@ using Etcd.Cryptography;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
@@ -70,7 +71,8 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             return;
         }
         if (token is null || invitation is null)
-            throw new JoinException("this machine is not a member yet, so it needs a token", $"get one: etcdctl member invite {plan.Name}");
+            throw new JoinException(
+                "this machine is not a member yet, so it needs a token", ShellLine.Of($"get one: etcdctl member invite {plan.Name}"));
         await JoinAsync(token, invitation, record);
     }
 
@@ -102,7 +104,8 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
     private void Repeat()
     {
         if (!Folder.Settings.Has("initial-advertise-peer-urls", Folder.PeerUrl))
-            throw new JoinException("the token has been used, with another address", $"get a new one: etcdctl member invite {plan.Name}");
+            throw new JoinException(
+                "the token has been used, with another address", ShellLine.Of($"get a new one: etcdctl member invite {plan.Name}"));
         _setup.ChangeSettings(merge => merge.Apply(plan.Settings, new ClusterSettings()));
     }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Etcd.App.Commands.Secrets;
 using Etcd.Cli;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
@@ -11,7 +12,6 @@ using Etcd.Pki.Managed;
 using Etcd.Restoring.Job;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
 
@@ -140,8 +140,8 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     /// <param name="known">What the command itself has found.</param>
     public async Task ReportChangeAsync(ulong memberId, BootException? known = null, RestoreReport? restored = null)
     {
-        string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
-        string start = Folder.IsPackaged ? SystemdService.Command("enable --now") : $"etcd{flag}";
+        string flag = Folder.IsPackaged ? "" : ShellLine.Of($" --config-file {Folder.ConfigFile}");
+        string start = Folder.IsPackaged ? SystemdService.Command("enable --now") : ShellLine.Of($"etcd{flag:ready}");
         CheckReport report = await CheckAsync(known);
         if (report.WarningLines.Length > 0)
             run.Terminal.Out.Write($"\nBefore you start it, read these warnings about {Folder.Settings.Path}:\n{report.WarningLines}");
@@ -150,9 +150,9 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
 
             It is not ready to start. Its settings and variables are in {Folder.Settings.Path}.
             {report.ProblemLines}When that is corrected:
-              etcd check{flag} && {start}
+              {ShellLine.Of($"etcd check{flag:ready} && {start:ready}")}
             """);
-        run.Terminal.Out.WriteLine($"Act as root in this shell:\n  . {Quote(Folder.ClientFile)}");
+        run.Terminal.Out.WriteLine(ShellLine.Of($"Act as root in this shell:\n  . {Folder.ClientFile}"));
         Report(memberId, report, isChanged: true, restored);
     }
 
@@ -213,18 +213,19 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     /// and the line that names it.</summary>
     private string SetMemberAside(string[] own)
     {
-        string aside = Quote(Path.Combine(Folder.Root, OldName())), data = Path.Combine(Folder.DataDirectory, "member");
-        List<string> steps = [$"mkdir -m 700 {aside}", $"mv {string.Join(' ', own.Where(Path.Exists).Select(Quote))} {aside}"];
+        string aside = Path.Combine(Folder.Root, OldName()), data = Path.Combine(Folder.DataDirectory, "member");
+        List<string> steps = [ShellLine.Of($"mkdir -m 700 {aside:path}"), ShellLine.Of($"mv {own.Where(Path.Exists):path} {aside:path}")];
         foreach (SettingsFile file in Folder.AllSettings.Where(static file => s_ofMember.Any(file.Values.ContainsKey)))
         {
             IEnumerable<string> names = s_ofMember.Where(file.Values.ContainsKey)
                 .Select(flag => file.Path == Folder.ConfigFile ? flag : FlagTable.Find(flag)?.Variable ?? flag);
-            steps.Add($"sed -i -E 's/^ *(export )?({string.Join('|', names)}) *[:=]/#&/' {Quote(file.Path)}");
+            string script = $"s/^ *(export )?({string.Join('|', names)}) *[:=]/#&/";
+            steps.Add(ShellLine.Of($"sed -i -E {script} {file.Path:path}"));
         }
         return string.Join(" && ", HasContent(data) ? steps.Append(MoveAside(data)) : steps);
     }
 
-    private static string MoveAside(string path) => $"mv {Quote(path)} {Quote($"{path}.{OldName()}")}";
+    private static string MoveAside(string path) => ShellLine.Of($"mv {path:path} {$"{path}.{OldName()}":path}");
 
     private static string OldName() => $"old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}";
 

@@ -1,10 +1,10 @@
 using Etcd.Cli;
 using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Server.Boot;
 
 namespace Etcd.App.Commands;
@@ -55,14 +55,14 @@ internal sealed class NewCas(MemberFolder folder, CompanyFlags? company, KeySpec
         {
             throw new BootException(
                 $"the CA in {folder.Root} waits for the company's signature",
-                $"add --ca-certificate SIGNED.pem,ROOT.pem; or give the request up: rm {ShellWord.Quote(OpenRequest)}");
+                ShellLine.Of($"add --ca-certificate SIGNED.pem,ROOT.pem; or give the request up: rm {OpenRequest:path}"));
         }
         CaSet cas = folder.ReadCas().Current;
         if (type is not null && KeyTypes.NameOf(CaSet.TypeOf(cas.Client)) is var made && made != KeyTypes.NameOf(type))
         {
             throw new BootException(
                 $"the open signing request is for a key of the type {made}",
-                $"leave --key-type out; or give the request up: rm {ShellWord.Quote(OpenRequest)}");
+                ShellLine.Of($"leave --key-type out; or give the request up: rm {OpenRequest:path}"));
         }
         return new ClusterAuthority(company.Certificates.Length == 0 ? cas : cas with
         {

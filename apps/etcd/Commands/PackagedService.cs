@@ -2,12 +2,12 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Restarting;
 using Etcd.Pki.Cluster;
 using Etcd.Settings;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
 
@@ -49,9 +49,9 @@ internal static class PackagedService
             {
                 throw new JoinException(
                     $"{Defaults} sets {name}, so this machine may be running another member",
-                    name == "ETCD_DATA_DIR" ? $"to keep the data there, add --data-dir {Quote(value)}"
+                    name == "ETCD_DATA_DIR" ? ShellLine.Of($"to keep the data there, add --data-dir {value}")
                         : name == "ETCD_WAL_DIR" ? $"if it is not, move that line to {folder.EnvironmentFile}"
-                        : $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
+                        : ShellLine.Of($"if it is not: sed -i {$"s/^ *{name} *=/#&/"} {Defaults}"));
             }
         }
         // A flag wins over the variables of etcd.conf.
@@ -109,28 +109,29 @@ internal static class PackagedService
     public static void Install(MemberFolder folder)
     {
         // In the form that check-data looks for.
-        string paths = string.Concat(folder.ManagedFolders.Select(static path => $"ReadWritePaths=\"-{path}\"\n"));
+        string paths = string.Concat(
+            folder.ManagedFolders.Select(static path => $"ReadWritePaths={SettingsValue.ForUnit("-" + path)}\n"));
         string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
         PublicFile.Write(DropIn, text);
         string data = Path.Combine(folder.DataDirectory, "member");
-        string log = folder.WalDirectory.Length > 0 ? Quote(folder.WalDirectory) : "";
+        string[] log = folder.WalDirectory.Length > 0 ? [folder.WalDirectory] : [];
         ServiceUnit? unit = ServerLaunch.TryFromUsualUnit()?.Unit;
         // Even root needs to own them, because the packaged unit drops its capabilities.
         (string user, string group) = unit?.User is { } name and not "etcd"
             && FileOwner.Find(name.Length > 0 ? name : "root") is { } owner ? ($"{owner.UserId}", $"{owner.GroupId}") : ("etcd", "etcd");
-        group = unit is { Group.Length: > 0 } ? Quote(unit.Group) : group;
+        group = unit is { Group.Length: > 0 } ? unit.Group : group;
         // The member searches it for secrets that are commented out, to tell doctor.
-        (string settings, string shared) = (Quote(folder.EnvironmentFile), Quote(folder.SharedFolder));
-        string shareSettings = folder.SealsKeys ? $"chgrp {group} {settings}; chmod g=r {settings}" : "";
-        Run($"""
+        (string settings, string shared) = (folder.EnvironmentFile, folder.SharedFolder);
+        string shareSettings = folder.SealsKeys ? ShellLine.Of($"chgrp {group} {settings:path}; chmod g=r {settings:path}") : "";
+        Run(ShellLine.Of($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
-            install -d -m 700 -o {user} -g {group} {Quote(folder.DataDirectory)} {log} {LogFolder}
-            chown -hR {user}:{group} {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
-            [ ! -d {shared} ] || find {shared} ! -perm -o+r -print0 | xargs -0r chown -h {user}
-            {shareSettings}
-            {SystemdService.Reload}
-            """);
+            install -d -m 700 -o {user} -g {group} {folder.DataDirectory:path} {log:path} {LogFolder}
+            chown -hR {user}:{group} {folder.ManagedFolders.Append(data).Where(Path.Exists):path}
+            [ ! -d {shared} ] || find {shared:path} ! -perm -o+r -print0 | xargs -0r chown -h {user}
+            {shareSettings:ready}
+            {SystemdService.Reload:ready}
+            """));
         // If that fails, the check names the folder.
         if (FileOwner.Of(folder.SslFolder) is { } service)
             SettingsFolder.TryAdmit(Folder, service);

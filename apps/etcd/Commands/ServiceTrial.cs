@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
@@ -44,7 +45,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
     public void Replace(string name, byte[] bound)
     {
         _credentials[name] = new UnitCredential(name, WritePrivate($"{name}.cred", bound), IsEncrypted: true);
-        _changes.Add($"LoadCredentialEncrypted={name}:{_credentials[name].Path}");
+        _changes.Add($"LoadCredentialEncrypted={SettingsValue.ForUnitLine($"{name}:{_credentials[name].Path}")}");
     }
 
     /// <summary>Tries these variables over those of the unit.</summary>
@@ -52,7 +53,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
     {
         string text = variables.Aggregate(
             "", static (lines, each) => SettingsText.WithVariable(lines, each.Key, each.Value, exports: false));
-        _changes.Add($"EnvironmentFile={WritePrivate("variables", Encoding.UTF8.GetBytes(text))}");
+        _changes.Add($"EnvironmentFile={SettingsValue.ForUnitLine(WritePrivate("variables", Encoding.UTF8.GetBytes(text)))}");
         _service = _service with { Variables = variables.Concat(_service.Variables).DistinctBy(static each => each.Key).ToDictionary() };
     }
 
@@ -72,7 +73,7 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
         if (MemberProcess.FindIn(unit.Name) is { } member)
         {
             string ports = string.Join(',', member.ReadListeningPorts());
-            _changes.Add($"Environment={NextStart.PortsVariable}={ports}");
+            _changes.Add($"Environment={SettingsValue.ForUnit($"{NextStart.PortsVariable}={ports}")}");
             _service = _service with { Variables = _service.Variables.Append(new(NextStart.PortsVariable, ports)).ToDictionary() };
         }
         // A dynamic user depends on the unit's name.
@@ -174,8 +175,8 @@ internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
             : unit.Name != ServerLaunch.UsualUnit ? "encrypt each secret again"
             : broken.All(each => File.Exists(Path.Join(unit.CredentialFolder, each.Credential.Name)))
                 ? "do not stop the member, whose copies are used for this; run: etcd secret rebind"
-            : "run this, and paste your copy of each secret when it asks; a file can take the place of each -: etcd secret set "
-                + string.Join(' ', broken.Select(static each => $"{each.Credential.Name} -"));
+            : "run this, and paste your copy of each secret when it asks; a file can take the place of each -: "
+                + ShellLine.Of($"etcd secret set {broken.SelectMany(static each => new[] { each.Credential.Name, "-" })}");
         return new BootException(string.Join("; ", broken.Select(static each => each.Cause)), fix);
     }
 

@@ -82,8 +82,9 @@ internal sealed class SettingsFile
         { Kind: SettingKind.Number or SettingKind.Milliseconds } when long.TryParse(value, CultureInfo.InvariantCulture, out _) => value,
         { Kind: SettingKind.Duration, Since: not Setting.OnlyHere } when GoDuration.TryParse(value, out TimeSpan time) =>
             (time.Ticks * TimeSpan.NanosecondsPerTick).ToString(CultureInfo.InvariantCulture),
-        { Name: "cipher-suites" } => $"[{string.Join(", ", value.Split(',', StringSplitOptions.TrimEntries).Select(SettingsText.Quote))}]",
-        _ => SettingsText.Quote(value),
+        { Name: "cipher-suites" } =>
+            $"[{string.Join(", ", value.Split(',', StringSplitOptions.TrimEntries).Select(SettingsValue.ForYaml))}]",
+        _ => SettingsValue.ForYaml(value),
     };
 
     private Dictionary<string, string>? Parse(string text) =>

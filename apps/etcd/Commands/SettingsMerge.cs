@@ -2,6 +2,7 @@ using Etcd.App.Commands.Secrets;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
@@ -103,7 +104,7 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
         Dictionary<string, string> shell = run.Terminal.Environment
             .Where(static each => each.Value.Length > 0 && SystemdCredential.NameIn(each.Value) is null).ToDictionary();
         bool IsStored(string name) => !shell.TryGetValue(name, out string? value) || file.Has(name, ToStored(name, value));
-        string Remedy(string name) => Binds(name) ? $"bind it with `etcd secret set {name} -`" : "correct that line";
+        string Remedy(string name) => Binds(name) ? ShellLine.Of($"bind it with `etcd secret set {name} -`") : "correct that line";
         foreach (string name in shell.Keys.Where(CredentialVariables.HoldsSecret).Where(IsStored))
         {
             // The secret of another login would not fit the stored key id.

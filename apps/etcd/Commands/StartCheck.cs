@@ -4,6 +4,7 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -14,7 +15,6 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 using Etcd.Settings;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands;
 
@@ -62,14 +62,15 @@ internal static class StartCheck
 
     private static BootException ArchiveInUse(IObjectStore store) => new(
         $"{store.Url} holds the history of another cluster, so this new one would not be backed up",
-        $"give it an archive URL of its own; to bring that cluster back, use etcd init --from {Quote(store.Url)}");
+        ShellLine.Of($"give it an archive URL of its own; to bring that cluster back, use etcd init --from {store.Url}"));
 
     private static void WarnOfPlainSecrets(ServerOptions options, Logger log)
     {
         foreach (string name in options.SealsKeys == true ? ServiceVariables.Secrets : [])
         {
             if (Environment.GetEnvironmentVariable(name) is [_, ..] && CredentialVariables.ReferenceOf(name) is null)
-                log.Warn($"{name} is set in plain text, which sealing does not protect; bind a new one with: etcd secret set {name} -");
+                log.Warn($"{name} is set in plain text, which sealing does not protect; bind a new one with: "
+                    + ShellLine.Of($"etcd secret set {name} -"));
         }
     }
 
@@ -84,10 +85,10 @@ internal static class StartCheck
             .Prepend(pki.CaDirectory).Distinct(StringComparer.Ordinal).Select(AccessProblem.Find).OfType<AccessProblem>()];
         if (closed is not [var first, ..])
             return [];
-        string folders = string.Join(' ', closed.Select(static each => Quote(each.Path)));
+        string folders = ShellLine.Of($"{closed.Select(static each => each.Path):path}");
         throw new BootException(
             $"the member could not renew its certificates: {first.Reason}",
-            first.Owner.Length > 0 ? $"chown -R {first.User} {folders}"
+            first.Owner.Length > 0 ? ShellLine.Of($"chown -R {first.User} {folders:ready}")
                 : Deployment.Current.Render(MachineAction.AllowWriting, folders).Text);
     }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Etcd.Foundation;
 using Etcd.Settings;
 
 namespace Etcd.App.Commands;
@@ -20,16 +21,20 @@ internal static partial class TrialUnit
         IEnumerable<string> lines =
         [
             "[Service]",
-            .. ServiceUnit.VariablesOfFolders(files).Select(static each => $"Environment={Quote($"{each.Key}={each.Value}")}"),
+            .. ServiceUnit.VariablesOfFolders(files)
+                .Select(static each => $"Environment={SettingsValue.ForUnit($"{each.Key}={each.Value}")}"),
             .. files.ServiceLines.Where(static line => !Acts().IsMatch(line.Key))
                 .Select(line => $"{line.Key}={files.WithoutName(line.Value)}"),
             .. ServiceUnit.FolderSettings.Keys
                 .SelectMany(setting => ServiceUnit.FoldersOf(files, setting).Select(path => Offer(setting, path))),
             .. changes,
             // Settings may name a credential by the path that it has in the service.
-            .. files.Credentials.Any() || changes.Any(IsCredential) ? [$"BindReadOnlyPaths=-{credentials}"] : (string[])[],
-            "Type=oneshot", "SuccessExitStatus=1", "TimeoutStartSec=10min", $"StandardOutput=file:{outputFile}", "StandardError=journal",
-            $"ExecStart={StartLine(service, string.Join(' ', check.Select(QuoteArgument)))}",
+            .. files.Credentials.Any() || changes.Any(IsCredential)
+                ? [$"BindReadOnlyPaths=-{SettingsValue.ForUnitLine(credentials)}"]
+                : (string[])[],
+            "Type=oneshot", "SuccessExitStatus=1", "TimeoutStartSec=10min",
+            $"StandardOutput=file:{SettingsValue.ForUnitLine(outputFile)}", "StandardError=journal",
+            $"ExecStart={StartLine(service, string.Join(' ', check.Select(SettingsValue.ForUnitCommand)))}",
         ];
         return string.Concat(lines.Select(static line => line + "\n"));
 
@@ -38,8 +43,8 @@ internal static partial class TrialUnit
 
     /// <summary>For a folder that exists, systemd would change its owners under the running member, or delete it afterwards.</summary>
     private static string Offer(string setting, string path) => Path.Exists(path)
-        ? $"ReadWritePaths={Quote(path)}"
-        : $"{setting}={Quote(Path.GetRelativePath(ServiceUnit.FolderSettings[setting], path))}";
+        ? $"ReadWritePaths={SettingsValue.ForUnit(path)}"
+        : $"{setting}={SettingsValue.ForUnit(Path.GetRelativePath(ServiceUnit.FolderSettings[setting], path))}";
 
     /// <summary>The unit's own words follow the check's, unless a shell starts the server or the caller has added arguments.</summary>
     private static string StartLine(ServerLaunch service, string check)
@@ -50,13 +55,8 @@ internal static partial class TrialUnit
         return service.Arguments.SequenceEqual(unit.Command.Skip(1)) && !prefix.Contains('@', StringComparison.Ordinal)
             ? $"{kept}{check}{unit.Files.WithoutName(FirstWord().Replace(start[prefix.Length..], ""))}"
             : $"{kept.Replace(":", "", StringComparison.Ordinal)}{check} "
-                + string.Join(' ', service.WithoutPlaceholders().Arguments.Select(QuoteArgument));
+                + string.Join(' ', service.WithoutPlaceholders().Arguments.Select(SettingsValue.ForUnitCommand));
     }
-
-    private static string QuoteArgument(string word) => Quote(word.Replace("$", "$$", StringComparison.Ordinal));
-
-    private static string Quote(string word) => $"\"{word.Replace(@"\", @"\\", StringComparison.Ordinal)
-        .Replace("\"", "\\\"", StringComparison.Ordinal).Replace("%", "%%", StringComparison.Ordinal).ReplaceLineEndings(@"\n")}\"";
 
     /// <summary>The settings that run commands, supervise the service, or create and delete things.</summary>
     [GeneratedRegex(

@@ -53,7 +53,7 @@ internal static class UnitCheck
         where Os.IsUnix && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
             && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.OtherExecute)
         from name in ServiceVariables.FindSecretsIn(EnvironmentFile.ReadText(path)).Take(1)
-        select $"every user can read {name} in {path}; run: chmod o-r {PosixShell.Quote(path)}";
+        select $"every user can read {name} in {path}; run: {ShellLine.Of($"chmod o-r {path:path}")}";
 
     private static IEnumerable<BootException> FindClosedPaths(ServerLaunch service, UnitSandbox sandbox)
     {

@@ -5,7 +5,6 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
@@ -242,7 +241,7 @@ internal static class InviteCommands
             throw new ExitException(
                 ExitCode.Error,
                 $"{KeyText.Name(name)} was removed, but no learner was added: {failure.Message}; "
-                    + $"add it with: etcdctl member add {ShellWord.Quote(name)} --learner --peer-urls={ShellWord.Quote(list)}");
+                    + ShellLine.Of($"add it with: etcdctl member add {ShellLine.Operand(name, $"--learner --peer-urls={list}"):ready}"));
         }
         if (invocation.WritesJson)
         {
@@ -250,7 +249,7 @@ internal static class InviteCommands
             return;
         }
         invocation.Printer.MemberAdd(added);
-        MemberCommands.PrintConfiguration(invocation, added, name, list);
+        MemberCommands.PrintConfiguration(invocation, added, name, list, SettingsValue.ForEnvironment);
         invocation.Terminal.Out.WriteLine(
             $"\nStart it with these settings and an empty data directory. When it has caught up:\n"
             + $"  etcdctl member promote {added.Member.ID:x}");
@@ -290,8 +289,8 @@ internal static class InviteCommands
                 invocation.Terminal.Out.WriteLine($"{name} ({old.ID:x}) is down. The join will remove it and take its place.");
             flags = FlagsOf(old) ?? flags;
         }
-        flags = string.Join(
-            ' ', response.JoinFlags.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ShellWord.Quote).Prepend(flags));
+        if (response.JoinFlags.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, ..] more)
+            flags = ShellLine.Of($"{flags:ready} {more}");
         if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
             invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export any login of a bucket or Vault.");
         // An earlier release cannot verify such a member, and takes it for one of another cluster.
@@ -299,7 +298,7 @@ internal static class InviteCommands
             invocation.Terminal.Out.WriteLine("The cluster uses ML-DSA, so that machine needs OpenSSL 3.5 and the members' release.");
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address:");
-        invocation.Terminal.Out.WriteLine($"  etcd join --name {ShellWord.Quote(name)} {flags}");
+        invocation.Terminal.Out.WriteLine(ShellLine.Of($"  etcd join --name {name} {flags:ready}"));
         // In the command, the token would be in the process list and in the shell's history.
         invocation.Terminal.Out.WriteLine($"It asks for this token. Keep the token secret.\n  {response.Token}");
     }
@@ -310,8 +309,8 @@ internal static class InviteCommands
         if (!Uri.TryCreate(old.PeerURLs.FirstOrDefault(), UriKind.Absolute, out Uri? peer))
             return null;
         int clientPort = Uri.TryCreate(old.ClientURLs.FirstOrDefault(), UriKind.Absolute, out Uri? client) ? client.Port : 2379;
-        return $"--address {ShellWord.Quote(peer.IdnHost)}" + (clientPort == 2379 ? "" : $" --client-port {clientPort}")
-            + (peer.Port == 2380 ? "" : $" --peer-port {peer.Port}");
+        return ShellLine.Of($"--address {peer.IdnHost}") + (clientPort == 2379 ? "" : ShellLine.Of($" --client-port {clientPort}"))
+            + (peer.Port == 2380 ? "" : ShellLine.Of($" --peer-port {peer.Port}"));
     }
 
     private static string NameOf(Member member) => member.Name.Length > 0 ? KeyText.Name(member.Name) : $"{member.ID:x}";

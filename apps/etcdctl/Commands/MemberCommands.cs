@@ -67,18 +67,20 @@ internal static class MemberCommands
         MemberAddResponse response = await client.Cluster.AddAsync(urls, invocation.Flags.IsOn("learner"), invocation.Interrupted);
         invocation.Printer.MemberAdd(response);
         if (invocation.Printer is SimplePrinter)
-            PrintConfiguration(invocation, response, name, peerUrls);
+            PrintConfiguration(invocation, response, name, peerUrls, GoString.Quote);
     }
 
     /// <summary>The settings with which the new member must be started.</summary>
-    internal static void PrintConfiguration(Invocation invocation, MemberAddResponse response, string name, string peerUrls)
+    /// <param name="quote">Compat: Go's <c>member add</c> quotes as Go does, which leaves a dollar sign for a shell to expand.</param>
+    internal static void PrintConfiguration(
+        Invocation invocation, MemberAddResponse response, string name, string peerUrls, Func<string, string> quote)
     {
         IEnumerable<string> cluster = response.Members.SelectMany(
             member => member.PeerURLs.Select(url => $"{(member.ID == response.Member.ID ? name : member.Name)}={url}"));
         invocation.Terminal.Out.Write("\n");
-        invocation.Terminal.Out.WriteLine($"ETCD_NAME={GoString.Quote(name)}");
-        invocation.Terminal.Out.WriteLine($"ETCD_INITIAL_CLUSTER={GoString.Quote(string.Join(',', cluster))}");
-        invocation.Terminal.Out.WriteLine($"ETCD_INITIAL_ADVERTISE_PEER_URLS={GoString.Quote(peerUrls)}");
+        invocation.Terminal.Out.WriteLine($"ETCD_NAME={quote(name)}");
+        invocation.Terminal.Out.WriteLine($"ETCD_INITIAL_CLUSTER={quote(string.Join(',', cluster))}");
+        invocation.Terminal.Out.WriteLine($"ETCD_INITIAL_ADVERTISE_PEER_URLS={quote(peerUrls)}");
         invocation.Terminal.Out.WriteLine("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
 using Etcd.Protocol.Errors;
@@ -50,7 +51,7 @@ internal static class SnapshotCommands
             CleansUp = command.CleansUp,
             Run = async invocation =>
             {
-                invocation.Terminal.Error.Write($"hint: this is `etcdutl snapshot {name}` since etcd 3.6\n");
+                invocation.Terminal.Error.Write(ShellLine.Of($"hint: this is `etcdutl snapshot {name}` since etcd 3.6\n"));
                 var run = new Etcdutl.Invocation(invocation.Globals, invocation.Terminal, invocation.Interrupted);
                 await Etcdutl.Program.RunInAsync(invocation, () => command.Run!(run));
                 invocation.End(run.Outcome);

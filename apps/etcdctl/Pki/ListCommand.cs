@@ -1,5 +1,7 @@
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Rpc;
@@ -53,9 +55,9 @@ internal static class ListCommand
             new(kind, name, list.KeysOf(holder).Any(), [.. list.KeysOf(holder).Where(static key => key != IssuedList.NoKey)]);
     }
 
-    private static string ToLine(Row row) => $"{(row.Kind == "root" ? "root on" : row.Kind)} {row.Name}: " + (
+    private static string ToLine(Row row) => $"{(row.Kind == "root" ? "root on" : row.Kind)} {TerminalText.Printable(row.Name)}: " + (
         !row.IsListed ? "no key is listed yet, so members accept any certificate that the CA has issued for it"
-        : row.Keys.Length == 0 ? $"no key; run: etcdctl client add {ShellWord.Quote(row.Name)}"
+        : row.Keys.Length == 0 ? ShellLine.Of($"no key; run: etcdctl client add {row.Name}")
         : string.Join(' ', row.Keys)) + "\n";
 
     private static string ToJson(Row[] rows)

@@ -1,8 +1,8 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcdctl.Cli;
@@ -225,7 +225,8 @@ internal sealed class ManagedRotation(Invocation invocation)
         foreach (Obstacle skipped in response.Skipped)
         {
             Tell(skipped.IsMember
-                ? $"going on without member {skipped.Name}, which is cut off; then: etcdctl member replace {ShellWord.Quote(skipped.Name)}"
+                ? $"going on without member {skipped.Name}, which is cut off; then: "
+                    + ShellLine.Of($"etcdctl member replace {skipped.Name:operand}")
                 : $"going on without client {skipped.Name}; its old files stop working, and etcdctl client add makes new ones");
         }
         foreach (Obstacle obstacle in response.WaitingFor)
@@ -238,7 +239,7 @@ internal sealed class ManagedRotation(Invocation invocation)
             : response.Step < 2 && (Company is not null || request.SelfSigned || request.Change is not null) ? "repeat the command with"
             : "etcdctl pki rotate";
         Tell($"to cut them off instead: {command}"
-            + (members.Length > 0 ? $" --skip-members {ShellWord.Quote(string.Join(',', members))}" : "")
+            + (members.Length > 0 ? ShellLine.Of($" --skip-members {string.Join(',', members)}") : "")
             + (response.WaitingFor.Any(static one => !one.IsMember) ? " --skip-clients" : ""));
     }
 

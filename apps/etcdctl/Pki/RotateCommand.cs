@@ -1,8 +1,8 @@
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;
 
@@ -135,7 +135,7 @@ internal static class RotateCommand
     /// <summary>What the operator does after the stage that is complete.</summary>
     public static string[] Next(CaRotation rotation, string directory)
     {
-        string command = $"etcdctl pki rotate --out {ShellWord.Quote(directory)}{(rotation.EndsOldTrust ? " --stolen" : "")}";
+        string command = ShellLine.Of($"etcdctl pki rotate --out {directory}{(rotation.EndsOldTrust ? " --stolen" : ""):ready}");
         bool hasClients = rotation.ReplacesClientAuthority;
         return rotation.Completed switch
         {
@@ -168,7 +168,7 @@ internal static class RotateCommand
         };
     }
 
-    private static string Retire(string directory) => $"etcdctl pki retire --out {ShellWord.Quote(directory)}";
+    private static string Retire(string directory) => ShellLine.Of($"etcdctl pki retire --out {directory}");
 
     /// <param name="retire">Null if the server certificates carry no cross-signed CA.</param>
     private static string[] Last(bool hadClients, bool hasNewSettings, string? retire) =>

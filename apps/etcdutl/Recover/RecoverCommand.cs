@@ -219,8 +219,8 @@ internal static class RecoverCommand
             string revision = OldDatabase.ReadRevision(Invocation.Files, unread.Database) is { } last ? $"; it has revision {last}" : "";
             throw new OfflineException(
                 $"nothing was changed: {unread.DataDirectory} may have later writes than the others, and its log cannot be read{revision}",
-                $"to go on without it, add --{RestoreFlags.DiscardLater}. If it is the newest, use its database instead: "
-                + $"etcdutl restore {PosixShell.Quote(unread.Database)} --skip-hash-check --ignore-log");
+                ShellLine.Of($"to go on without it, add --{RestoreFlags.DiscardLater}. If it is the newest, use its database instead: "
+                + $"etcdutl restore {unread.Database:path} --skip-hash-check --ignore-log"));
         }
     }
 
@@ -233,7 +233,7 @@ internal static class RecoverCommand
             isTie ? $"{title} has the freshest log, and the lowest ID among its equals; nothing was changed here"
                 : $"{title} has the freshest log; nothing was changed here",
             "with that member's settings (add its --config-file, --env-file or --data-dir, unless etcd.service has them), "
-            + $"on its machine run: etcdutl recover {string.Join(' ', all.Where(each => each != chosen).Select(SurvivorSummary.Write))}");
+            + ShellLine.Of($"on its machine run: etcdutl recover {all.Where(each => each != chosen).Select(SurvivorSummary.Write)}"));
     }
 
     /// <summary>The member keeps its id, because its certificates may carry it.</summary>
@@ -251,7 +251,8 @@ internal static class RecoverCommand
         {
             throw new OfflineException(
                 $"the cluster does not know the name and the peer URLs of the member in {target.Data}",
-                $"name its settings with --config-file, or add --data-dir {target.Data} --name NAME --initial-advertise-peer-urls URL");
+                "name its settings with --config-file, "
+                    + ShellLine.Of($"or add --data-dir {target.Data} --name NAME --initial-advertise-peer-urls URL"));
         }
         ulong id = known?.Id ?? ClusterIdentity.AddedMemberId(urls, TimeProvider.System.GetUtcNow());
         return new StoredMember(id) { Name = name, PeerUrls = urls };

@@ -1,8 +1,8 @@
 using Etcd.Archive.Forks;
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 using Etcd.Offline.Recover;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Rpc;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
@@ -120,13 +120,13 @@ internal static class RecoveryText
     /// <param name="others">The members of the lost cluster that are not in the new one.</param>
     public static IEnumerable<string> NextSteps(RestoredMember? own, Place place, StoredMember self, IReadOnlyList<StoredMember> others)
     {
-        string wal = place.Wal.Length > 0 ? $" --wal-dir {ShellWord.Quote(place.Wal)}" : "";
+        string wal = place.Wal.Length > 0 ? ShellLine.Of($" --wal-dir {place.Wal}") : "";
         yield return own switch
         {
             { Unit: { } unit } => $"Start the member:\n  {SystemdService.Command("start", Path.GetFileNameWithoutExtension(unit.Name))}",
-            { ConfigFile: { } file } => $"Start the member:\n  etcd --config-file {ShellWord.Quote(file)}",
+            { ConfigFile: { } file } => ShellLine.Of($"Start the member:\n  etcd --config-file {file}"),
             _ => $"Start the member at {string.Join(',', self.PeerUrls)}, with its other settings as they were:\n"
-                + $"  etcd --name {ShellWord.Quote(self.Name)} --data-dir {ShellWord.Quote(place.Data)}{wal}",
+                + ShellLine.Of($"  etcd --name {self.Name} --data-dir {place.Data}{wal:ready}"),
         };
         if (others.Count == 0)
             yield break;
@@ -134,11 +134,11 @@ internal static class RecoveryText
         yield return "Then add them one at a time, after moving each one's DATA-DIR/member away, and the files in its --wal-dir:";
         foreach (StoredMember other in others)
         {
-            string name = other.IsStarted ? ShellWord.Quote(other.Name) : "NAME", urls = string.Join(',', other.PeerUrls);
+            string name = other.IsStarted ? other.Name : "NAME", urls = string.Join(',', other.PeerUrls);
             string remark = other.IsStarted ? "" : $"    # the member at {TerminalText.Printable(urls)} has not published its name";
             yield return own is { ManagesCertificates: true }
-                ? $"  etcdctl member invite {name}{remark}"
-                : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(urls)}{remark}";
+                ? ShellLine.Of($"  etcdctl member invite {name:operand}") + remark
+                : ShellLine.Of($"  etcdctl member add {ShellLine.Operand(name, $"--learner --peer-urls {urls}"):ready}") + remark;
         }
         yield return own is { ManagesCertificates: true }
             ? "The lost machines' disks have the CAs' keys. If somebody else may have those disks, replace the CAs afterwards, unless "

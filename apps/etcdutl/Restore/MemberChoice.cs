@@ -1,5 +1,5 @@
+using Etcd.Foundation;
 using Etcd.Offline;
-using Etcd.Pki.Text;
 using Etcd.Store.Membership;
 
 namespace Etcdutl.Restore;
@@ -64,7 +64,7 @@ internal static class MemberChoice
         Parse(string.Join(',', members.Where(static each => each.IsStarted && !each.IsLearner)
             .SelectMany(static each => each.PeerUrls.Select(url => $"{each.Name}={url}")).Distinct()));
 
-    private static string Flag(InitialCluster cluster) => $"--initial-cluster {ShellWord.Quote(cluster.ToString())}";
+    private static string Flag(InitialCluster cluster) => ShellLine.Of($"--initial-cluster {cluster.ToString()}");
 
     /// <summary>For what can be checked before the backup is read.</summary>
     public static void CheckEarly(RestoredMember member, string? given)
@@ -102,6 +102,6 @@ internal static class MemberChoice
         string listed = string.Join(',', cluster.PeerUrlsByName[member.Name]);
         throw new OfflineException(
             $"the initial cluster has {member.Name}={listed}, but this member advertises {member.PeerUrls}",
-            $"correct --initial-cluster; or, for the same address, add --initial-advertise-peer-urls {ShellWord.Quote(listed)}");
+            ShellLine.Of($"correct --initial-cluster; or, for the same address, add --initial-advertise-peer-urls {listed}"));
     }
 }

@@ -3,9 +3,9 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Text;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
 using Etcd.Settings;
@@ -105,9 +105,10 @@ internal static class RestoreCommand
         foreach (string name in report.Data.Content.Members.Where(static old => old is { IsLearner: true, IsStarted: true })
             .Select(static old => old.Name).Except(cluster.PeerUrlsByName.Keys))
         {
-            string add = member.ManagesCertificates ? $"invite {ShellWord.Quote(name)}" : "add --learner";
+            string add =
+                member.ManagesCertificates ? ShellLine.Of($"etcdctl member invite {name:operand}") : "etcdctl member add --learner";
             output.WriteLine(TerminalText.Printable(
-                $"  learner   {name} is left out. Stop it, move its data away, and add it again with `etcdctl member {add}`"));
+                $"  learner   {name} is left out. Stop it, move its data away, and add it again with `{add}`"));
         }
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(TerminalText.Printable(line));
@@ -144,16 +145,17 @@ internal static class RestoreCommand
             yield break;
         }
         string pin = PinOf(data, flags);
-        string CommandFor(string other) => $"  etcdutl restore {ShellWord.Quote(invocation.Arguments[0])}{pin}" + string.Concat(
+        string CommandFor(string other) => ShellLine.Of($"  etcdutl restore {invocation.Arguments[0]:path}{pin:ready}") + string.Concat(
             RestoredMember.Flags().Select(static flag => flag.Name)
                 .Where(name => name == MemberSettings.InitialCluster || flags.IsChanged(name))
-                .Select(name => $" --{name} " + ShellWord.Quote(name switch
-                {
-                    MemberSettings.Name => other,
-                    MemberSettings.PeerUrls => string.Join(',', cluster.PeerUrlsByName[other]),
-                    MemberSettings.InitialCluster => cluster.ToString(),
-                    _ => flags.Text(name),
-                }))) + KeyFlag.Repeat(flags);
+                .Select(name => ShellLine.Of($" --{name} {ValueFor(other, name)}"))) + KeyFlag.Repeat(flags);
+        string ValueFor(string other, string flag) => flag switch
+        {
+            MemberSettings.Name => other,
+            MemberSettings.PeerUrls => string.Join(',', cluster.PeerUrlsByName[other]),
+            MemberSettings.InitialCluster => cluster.ToString(),
+            _ => flags.Text(flag),
+        };
         yield return $"On {string.Join(", ", others)} run this, with the paths of that member:";
         foreach (string command in others.Select(CommandFor).Distinct())
             yield return command;

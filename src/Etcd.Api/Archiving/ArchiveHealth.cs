@@ -85,8 +85,9 @@ internal static class ArchiveHealth
         if (status.Ahead is { } ahead)
         {
             string message = $"the archive reaches revision {ahead.Revision}, and has entries that this member lacks";
-            string fix = "start the other members, so that this one catches up. If they are lost, the archive has the newest data: "
-                + $"`etcdutl archive list {PosixShell.Quote(status.Url)}` shows it";
+            string fix =
+                ShellLine.Of($"start the other members, so that this one catches up. If they are lost, the archive has the newest data: "
+                + $"`etcdutl archive list {status.Url}` shows it");
             return [new(Writing, HealthLevel.Warning, "is behind its archive", message, fix)];
         }
         if (lags)
@@ -135,14 +136,16 @@ internal static class ArchiveHealth
             yield return new(
                 Proof, HealthLevel.Error, "has an archive that may not restore the cluster's data",
                 $"the last proof failed: {status.LastProof!.Failure}",
-                $"save a snapshot, then run `etcdutl archive verify {PosixShell.Quote(status.Url)}`; the cluster writes a new base and tries again");
+                ShellLine.Of($"save a snapshot, then run `etcdutl archive verify {status.Url}`; "
+                    + $"the cluster writes a new base and tries again"));
         }
         else if (IsProofOverdue(status, now))
         {
             yield return new(
                 Proof, HealthLevel.Warning, "has an archive whose proof is overdue",
                 $"no proof has passed for more than twice --archive-proof-interval ({GoDuration.Format(status.ProofInterval)})",
-                $"look for \"proof\" in the writer's log; `etcdutl archive verify {PosixShell.Quote(status.Url)}` checks the archive meanwhile");
+                ShellLine.Of($"look for \"proof\" in the writer's log; "
+                    + $"`etcdutl archive verify {status.Url}` checks the archive meanwhile"));
         }
     }
 

@@ -85,7 +85,8 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
             response.Problems.Add(new ArchiveFault
             {
                 Message = "there is no leader, so this member cannot tell what the archive has",
-                Fix = $"`etcdctl doctor` shows which members are missing; `etcdutl archive list {PosixShell.Quote(status.Url)}` shows what can be restored",
+                Fix = ShellLine.Of($"`etcdctl doctor` shows which members are missing; "
+                    + $"`etcdutl archive list {status.Url}` shows what can be restored"),
             });
             return;
         }

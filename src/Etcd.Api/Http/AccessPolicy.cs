@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Http;
 using Etcd.Networking;
 using Microsoft.AspNetCore.Http;
@@ -103,7 +104,7 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
 
             A web page could have sent your browser here under a name of its own ("DNS rebinding", CVE-2018-5702). If the name is right, either
             - use TLS: requests over HTTPS may name any host, or
-            - allow the name: etcd --host-whitelist "{host}"
+            - allow the name: {ShellLine.Of($"etcd --host-whitelist {host}")}
             """);
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Xml;
 using Etcd.Archive.Stores.Buckets;
 using Etcd.Archive.Stores.Rest;
+using Etcd.Foundation;
 
 namespace Etcd.Archive.Stores.AzureBlob;
 
@@ -13,7 +14,7 @@ internal sealed class AzureErrors(BucketPlace place, AzureAccount? account) : Bu
 
     protected override string Server => account?.Endpoint ?? "Azure Blob Storage";
 
-    protected override string ServerFix => $"{CheckEndpoint}; then the network and HTTPS_PROXY: curl -i {Server}";
+    protected override string ServerFix => $"{CheckEndpoint}; then the network and HTTPS_PROXY: {ShellLine.Of($"curl -i {Server}")}";
 
     protected override string TlsFix => $"set {AzureAccount.CaVariable} to the PEM file of the server's CA";
 

@@ -13,7 +13,7 @@ internal static class FolderErrors
 
     public static ArchiveException Explain(string root, FileAccess access, Exception error)
     {
-        string path = PosixShell.Quote(root), user = FileStatus.CurrentUser, sudo = PosixShell.Sudo;
+        string user = FileStatus.CurrentUser, sudo = PosixShell.Sudo;
         if (IsHiddenBySystemd(root))
         {
             return Unavailable(
@@ -27,14 +27,14 @@ internal static class FolderErrors
         if (closed is not null && closed.Path != root)
         {
             return Unavailable(
-                $"cannot reach the archive {root}: {closed.Reason}", $"{sudo}chmod o+x {PosixShell.Quote(closed.Path)}", error);
+                $"cannot reach the archive {root}: {closed.Reason}", ShellLine.Of($"{sudo:ready}chmod o+x {closed.Path:path}"), error);
         }
         if (File.Exists(root))
             return Unavailable($"the archive {root} is a file", "give the URL of a folder", error);
         if (!Directory.Exists(root))
         {
             const string Check = "check the path and that its volume is mounted";
-            string fix = $"{Check}; for a new archive: {sudo}install -d -m 700 -o {user} {path}";
+            string fix = $"{Check}; for a new archive: {sudo}" + ShellLine.Of($"install -d -m 700 -o {user} {root:path}");
             return new(ArchiveError.Unavailable, $"the archive's folder {root} does not exist", fix, error) { FixForReader = Check };
         }
         if (DiskErrors.IsNoSpace(error))
@@ -43,17 +43,19 @@ internal static class FolderErrors
         {
             return Unavailable(
                 $"the archive {root} is on a file system that is read-only",
-                Deployment.Current.Render(MachineAction.MountForWriting, path).Text, error);
+                Deployment.Current.Render(MachineAction.MountForWriting, ShellLine.Of($"{root}")).Text, error);
         }
         if (error is not UnauthorizedAccessException)
-            return Unavailable($"the archive {root} fails: {error.Message}", $"check its volume: findmnt --target {path}", error);
+            return Unavailable(
+                $"the archive {root} fails: {error.Message}", ShellLine.Of($"check its volume: findmnt --target {root}"), error);
         // Only the archive's own names: the folder may hold other things.
-        string names = $"-path {PosixShell.Quote(root + "/timeline-*")} -o -path {PosixShell.Quote($"{root}/{ArchiveFolder.Incoming}*")}";
+        string names = ShellLine.Of($"-path {root + "/timeline-*"} -o -path {$"{root}/{ArchiveFolder.Incoming}*"}");
         if (SharedGroup.Of(root) is not null && AccessProblem.Find(root) is null)
         {
             return Unavailable(
                 $"user {user} may use the folder {root}, but not what another user has written there",
-                $"{sudo}find {path} \\( {names} \\) -exec chgrp --reference={path} {{}} + -exec chmod g+rwX {{}} +", error);
+                ShellLine.Of($"{sudo:ready}find {root:path} \\( {names:ready} \\) "
+                    + $"-exec chgrp --reference={root} {{}} + -exec chmod g+rwX {{}} +"), error);
         }
         // A number that is etcd's on another machine may be any user's here. Taking the folder would lock that machine's member out.
         string? owner = FileStatus.Read(root)?.Owner;
@@ -64,8 +66,8 @@ internal static class FolderErrors
         return Unavailable(
             $"user {user} may not {(access == FileAccess.Read ? "read all of" : "write to")} the archive {root}",
             AccessProblem.Find(root) is not null
-                ? $"{sudo}chown {user} {path} && {sudo}chmod u+rwx {path}{ifShared}"
-                : $"{sudo}find {path} \\( {names} \\) -exec chown {user} {{}} + -exec chmod u+rwX {{}} +",
+                ? ShellLine.Of($"{sudo:ready}chown {user} {root:path} && {sudo:ready}chmod u+rwx {root:path}{ifShared:ready}")
+                : ShellLine.Of($"{sudo:ready}find {root:path} \\( {names:ready} \\) -exec chown {user} {{}} + -exec chmod u+rwX {{}} +"),
             error);
     }
 
@@ -82,7 +84,7 @@ internal static class FolderErrors
         Environment.GetEnvironmentVariable("STATE_DIRECTORY") == "/var/lib/etcd" && !Directory.Exists(root)
         && root.Split('/') is [_, "home" or "root" or "tmp", ..] or [_, "var", "tmp", ..];
 
-    private static string MakeRoom(string root) => $"free or add space (df -h {PosixShell.Quote(root)}), or lower --archive-retention";
+    private static string MakeRoom(string root) => ShellLine.Of($"free or add space (df -h {root:path}), or lower --archive-retention");
 
     private static ArchiveException Unavailable(string message, string fix, Exception? cause = null) =>
         new(ArchiveError.Unavailable, message, fix, cause);

@@ -1,6 +1,7 @@
 using System.Net;
 using Etcd.Archive.Stores.Buckets;
 using Etcd.Archive.Stores.Rest;
+using Etcd.Foundation;
 
 namespace Etcd.Archive.Stores.GoogleCloud;
 
@@ -13,7 +14,7 @@ internal sealed class GoogleErrors(BucketPlace place, string server) : BucketErr
 
     protected override string Server => server;
 
-    protected override string ServerFix => $"check the network and HTTPS_PROXY: curl -i {Server}";
+    protected override string ServerFix => ShellLine.Of($"check the network and HTTPS_PROXY: curl -i {Server}");
 
     protected override string TlsFix => $"set {GoogleStore.CaVariable} to the PEM file of the server's CA";
 

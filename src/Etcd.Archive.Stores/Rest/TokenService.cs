@@ -36,7 +36,7 @@ internal sealed class TokenService(HttpClient http, HttpClient withoutProxy, str
         RequireTls(url);
         using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = content };
         request.Headers.Authorization = token.Text is null ? null : new("Bearer", token.Text);
-        return await SendAsync(http, request, fix, networkFix: $"check the network and HTTPS_PROXY: curl -i {ServerOf(url)}");
+        return await SendAsync(http, request, fix, networkFix: ShellLine.Of($"check the network and HTTPS_PROXY: curl -i {ServerOf(url)}"));
     }
 
     /// <summary>Gets the token of this machine or pod.</summary>

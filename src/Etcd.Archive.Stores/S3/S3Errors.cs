@@ -16,7 +16,7 @@ internal sealed partial class S3Errors(string url, string bucket, Uri? endpoint,
 
     protected override string ServerFix => endpoint is null
         ? "check the network, HTTPS_PROXY and AWS_REGION; a server other than AWS's is set by AWS_ENDPOINT_URL"
-        : $"check that the server runs, and AWS_ENDPOINT_URL: curl -i {Server}";
+        : ShellLine.Of($"check that the server runs, and AWS_ENDPOINT_URL: curl -i {Server}");
 
     protected override string TlsFix =>
         "set AWS_CA_BUNDLE to the PEM file of the server's CA; for a server without TLS, write http:// in AWS_ENDPOINT_URL";

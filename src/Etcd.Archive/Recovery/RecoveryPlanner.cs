@@ -15,7 +15,7 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
     /// <summary>Even an idle cluster's marks are closer. A longer step may be a clock's, so a time within it may lie elsewhere.</summary>
     private static readonly TimeSpan s_longestStep = TimeSpan.FromSeconds(20);
 
-    private string ListCommand => $"`etcdutl archive list {PosixShell.Quote(store.Url)}` shows what can be restored";
+    private string ListCommand => ShellLine.Of($"`etcdutl archive list {store.Url}` shows what can be restored");
 
     /// <exception cref="ArchiveException">The archive does not have the moment, or has it twice.</exception>
     public async Task<RecoveryPlan> PlanAsync(RecoveryTarget target, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Etcd.Audit.Format;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Audit.Writing;
@@ -26,7 +27,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
         if (given.Length == 0 && !HasKey)
             Save(KeyName, protection.Protect(Encoding.ASCII.GetBytes(SigningKey.NewPem())));
         string fix = given.Length > 0
-            ? $"make one with `openssl genpkey -algorithm ed25519 -out {path}`"
+            ? ShellLine.Of($"make one with `openssl genpkey -algorithm ed25519 -out {path}`")
             : "delete it to start a new chain";
         if (!files.FileExists(path))
             throw new AuditException($"the audit signing key {path} does not exist", fix);

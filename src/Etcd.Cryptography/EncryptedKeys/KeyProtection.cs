@@ -78,7 +78,7 @@ public sealed record KeyProtection(string PasswordPath, string Setting = "--" + 
             $"is encrypted, and no line of {PasswordPath} opens it: add its password as a line, where spaces count too. A pipe or a "
             + "credential of systemd changes only with a restart. If the password is right, the key is damaged or has an outdated cipher; "
             + (SystemCryptography.Current.UsesOpenSsl ? "" : "a key that is encrypted with scrypt opens only on Linux; ")
-            + $"test it with: openssl pkey -noout -in {PosixShell.Quote(keyPath)}");
+            + ShellLine.Of($"test it with: openssl pkey -noout -in {keyPath}"));
     }
 
     private byte[] Decode(string pem, string keyPath)
@@ -88,7 +88,7 @@ public sealed record KeyProtection(string PasswordPath, string Setting = "--" + 
         {
             throw new CryptographicException(
                 $"is encrypted in OpenSSL's old format, and {Setting} needs PKCS#8. Convert it, and use the new file: "
-                + $"openssl pkcs8 -topk8 -in {PosixShell.Quote(keyPath)} -out {PosixShell.Quote(keyPath + ".p8")}");
+                + ShellLine.Of($"openssl pkcs8 -topk8 -in {keyPath} -out {keyPath + ".p8"}"));
         }
         return start >= 0 && PemEncoding.TryFind(pem.AsSpan(start), out PemFields block) && block.Location.Start.Value == 0
             ? Convert.FromBase64String(pem[start..][block.Base64Data])

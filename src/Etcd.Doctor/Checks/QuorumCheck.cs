@@ -23,7 +23,8 @@ internal static class QuorumCheck
         yield return new Finding("members", Severity.Warning, "the cluster has two voters, so it stops taking writes if either fails")
         {
             Fix = facts.Members.Any(static member => member.IsLearner && !member.IsStandby) ? "start its learner, and promote it"
-                : $"add a third: `etcdctl member {(leader.RenewsCertificates ? "invite NAME" : "add NAME --learner --peer-urls URL")}`",
+                : leader.RenewsCertificates ? "add a third: `etcdctl member invite NAME`"
+                : "add a third: `etcdctl member add NAME --learner --peer-urls URL`",
             Command = commands.Anywhere("member", "list", "--write-out=table"),
         };
     }

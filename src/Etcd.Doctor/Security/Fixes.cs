@@ -1,7 +1,7 @@
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Security.Rules;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Security;
 
 namespace Etcd.Doctor.Security;
@@ -39,7 +39,8 @@ internal static class Fixes
         string lines = string.Join(' ', settings.Select(static setting => $"{setting.Variable}={setting.ShellValue}"));
         return Local(
             $"set {flags}",
-            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"(umask 077 && printf '%s\\n' '' {lines} >>{ServiceSettings})",
+            [.. prepare.Union([MakeFolder], StringComparer.Ordinal),
+                ShellLine.Of($"(umask 077 && printf '%s\\n' '' {lines:ready} >>{ServiceSettings})"),
                 "etcd check", SystemdService.Command("restart")]);
     }
 
@@ -75,18 +76,18 @@ internal static class Fixes
             .Where(static member => member is { Name.Length: > 0, Machine.Length: > 0 })
             .Select(static member => $"{member.Name}={member.Machine.Trim('[', ']')}").Order(StringComparer.Ordinal);
         string list = string.Join(',', members);
-        return new Fix(advice, list.Length > 0 ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
+        return new Fix(advice, list.Length > 0 ? ShellLine.Of($"etcdctl pki up --members {list} --out secure") : "");
     }
 
-    public static string Paths(IEnumerable<FileFacts> files) =>
-        string.Join(' ', files.Select(static file => ShellWord.Quote(file.Path)).Distinct(StringComparer.Ordinal));
+    public static IEnumerable<string> Paths(IEnumerable<FileFacts> files) =>
+        files.Select(static file => file.Path).Distinct(StringComparer.Ordinal);
 }
 
 /// <summary>A flag of the server, with its new value.</summary>
 internal sealed record Setting(string Flag, string Value)
 {
     /// <summary>The value as a word of the shell.</summary>
-    public string ShellValue { get; init; } = ShellWord.Quote(Value);
+    public string ShellValue { get; init; } = ShellLine.Of($"{Value}");
 
     /// <summary>Empty for the top level of the config file.</summary>
     public string ConfigSection { get; init; } = "";

@@ -9,7 +9,7 @@ namespace Etcd.Encryption.Sources.Files;
 internal static class KeyFile
 {
     /// <summary>Never overwrites a file: data may depend on it.</summary>
-    public static string MakeCommand(string path) => $"(umask 077; set -C; openssl rand -hex 32 > {PosixShell.Quote(path)})";
+    public static string MakeCommand(string path) => ShellLine.Of($"(umask 077; set -C; openssl rand -hex 32 > {path})");
 
     /// <returns>At least one; the first wraps.</returns>
     public static IReadOnlyList<IFileKey> Read(SecretFile file)
@@ -58,7 +58,7 @@ internal static class KeyFile
             ? Invalid.Key(
                 $"{file} has {AesKey.Bytes} raw bytes and a line break, so an editor or a shell may have changed the key",
                 file.HowToCorrectCredential()
-                ?? $"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {PosixShell.Quote(file.Path)}; "
+                ?? ShellLine.Of($"if the bytes are right, remove the line break: truncate -s {AesKey.Bytes} {file.Path:path}; ")
                 + NewKey(file))
             : Wrong(file, $"has {content.Length} bytes that are neither hex nor base64, and a raw key has {AesKey.Bytes}");
 

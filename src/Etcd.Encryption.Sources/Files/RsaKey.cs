@@ -29,7 +29,7 @@ internal sealed class RsaKey : IFileKey
         {
             throw Invalid.Key(
                 $"{file} holds a private key, which must not be on a member",
-                $"give only its public half: openssl pkey -in {PosixShell.Quote(file.Path)} -pubout -out recovery-public.pem");
+                ShellLine.Of($"give only its public half: openssl pkey -in {file.Path} -pubout -out recovery-public.pem"));
         }
         return Read(file, isPrivate: false, () => text.Contains("BEGIN CERTIFICATE-----", StringComparison.Ordinal)
             ? OfCertificate(text)
@@ -48,7 +48,7 @@ internal sealed class RsaKey : IFileKey
         {
             throw Invalid.Key(
                 $"{file} is protected by a passphrase",
-                $"in bash, pass it through a pipe: --encryption-key file:<(openssl pkey -in {PosixShell.Quote(file.Path)})");
+                ShellLine.Of($"in bash, pass it through a pipe: --encryption-key file:<(openssl pkey -in {file.Path})"));
         }
         return Read(file, isPrivate: true, () => Import(text));
     }

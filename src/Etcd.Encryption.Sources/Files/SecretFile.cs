@@ -58,7 +58,7 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
     public void WarnIfExposed(IEnumerable<string> dataDirectories, Action<string, string> warn)
     {
         if (FileStatus.Read(path) is { IsStream: false } status && status.Permissions.HasFlag(UnixFileMode.OtherRead))
-            warn($"every user of this machine may read {this}", $"chmod o= {PosixShell.Quote(path)}");
+            warn($"every user of this machine may read {this}", ShellLine.Of($"chmod o= {path:path}"));
         if (dataDirectories.Where(static folder => folder.Length > 0).FirstOrDefault(IsInside) is { } around)
             warn($"{this} is inside {around}, so a copy of the data includes it", "move it to another disk, or use a credential of systemd");
     }
@@ -75,8 +75,8 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
 
     /// <summary>A closed folder may be somebody's home, which must not change its owner.</summary>
     private string FixFor(AccessProblem problem) => problem.IsClosedFolder
-        ? $"install -o {problem.User} -m 400 {PosixShell.Quote(path)} /etc/etcd/, and name that copy in the settings"
-        : $"chown {problem.User} {PosixShell.Quote(problem.Path)}";
+        ? ShellLine.Of($"install -o {problem.User} -m 400 {path:path} /etc/etcd/, and name that copy in the settings")
+        : ShellLine.Of($"chown {problem.User} {problem.Path:path}");
 
     private KeyException Unreadable(Exception failure)
     {

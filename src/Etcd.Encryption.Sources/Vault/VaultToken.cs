@@ -145,13 +145,13 @@ internal sealed class VaultToken(VaultClient vault)
     {
         string[] policies = [.. (data?.Policies ?? []).Concat(data?.IdentityPolicies ?? []).Except(["default", "root"])];
         string create = "vault token create -orphan -period=768h -field=token "
-            + string.Join(' ', policies.DefaultIfEmpty("etcd").Select(static policy => PosixShell.Quote($"-policy={policy}")));
+            + ShellLine.Of($"{policies.DefaultIfEmpty("etcd").Select(static policy => $"-policy={policy}")}");
         return vault.TokenFile switch
         {
             { Credential: { } name } =>
                 $"make a periodic token with `{create}`, then {UnitCredential.HowToChange(name)}, and restart the member",
-            { Path: var path } => $"write a periodic token: `token=$({create}) && echo \"$token\" > {PosixShell.Quote(path)}`. "
-                + "If Vault Agent writes that file, check that it runs, and let it write to /run",
+            { Path: var path } => ShellLine.Of($"write a periodic token: `token=$({create:ready}) && echo \"$token\" > {path}`. "
+                + $"If Vault Agent writes that file, check that it runs, and let it write to /run"),
             _ when vault.HasToken =>
                 SystemdCredential.CompleteFix($"make a periodic token with `{create}`, and restart the member with it in VAULT_TOKEN"),
             _ => $"check that the proxy at VAULT_ADDR logs in again, or give it a periodic token: `{create}`",

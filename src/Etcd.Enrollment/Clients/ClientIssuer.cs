@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -40,7 +41,8 @@ public sealed class ClientIssuer(
         if (ClientRole.CheckName(request.Name) is { } invalid)
             throw new PkiException(invalid);
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)
-            throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --prefix PREFIX");
+            throw new PkiException(
+                $"there is no client \"{request.Name}\"", ShellLine.Of($"run: etcdctl client add {request.Name} --prefix PREFIX"));
         CertificateIssuer issuer = await keeper.NewIssuerAsync();
         Holder holder = Holder.Client(role.Client, role.Generation) with { IsProxy = request.ForProxy };
         string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, holder, []);

@@ -446,5 +446,5 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     private static JoinException Used(string name) => new("the token has been used", InviteAgain(name), Outcome.Used);
 
     private static string InviteAgain(string name) =>
-        $"get a new token for `etcd join`: etcdctl member invite {(MemberPlan.IsName(name) ? name : "NAME")}";
+        ShellLine.Of($"get a new token for `etcd join`: etcdctl member invite {(MemberPlan.IsName(name) ? name : "NAME")}");
 }

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
@@ -97,8 +98,8 @@ internal sealed class JoinClient(
 
     private JoinException NotPinned(List<string> foreign, string name) => new(
         $"the server at {string.Join(", ", foreign)} {NoProof}, so nothing was sent to it",
-        "it belongs to another cluster, is Go's etcd, runs without --ca-dir, or the CAs have been rotated; "
-            + $"check the address, and get a new token with: etcdctl member invite {name}",
+        ShellLine.Of($"it belongs to another cluster, is Go's etcd, runs without --ca-dir, or the CAs have been rotated; "
+            + $"check the address, and get a new token with: etcdctl member invite {name}"),
         identity is null ? Outcome.Rejected : Outcome.Unavailable);
 
     /// <param name="use">Gets the connection once the server has proved that it is a member of the pinned cluster.</param>

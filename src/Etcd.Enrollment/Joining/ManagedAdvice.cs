@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
 using Etcd.Store.Membership;
@@ -11,6 +12,7 @@ internal sealed class ManagedAdvice : Advice
         $"replace this member: stop it, {ReplaceByName(options)}";
 
     public override string AddAgain(MemberOptions options, StoredMember[] others) =>
-        $"to let it return: {MoveAway(options)}, run `etcdctl member invite {options.Name}` on another member, "
+        $"to let it return: {MoveAway(options)}, "
+        + ShellLine.Of($"run `etcdctl member invite {options.Name:operand}` on another member, ")
         + "and run the `etcd join` command that it prints on this machine";
 }

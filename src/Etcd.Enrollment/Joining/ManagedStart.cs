@@ -1,4 +1,5 @@
 using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -93,7 +94,8 @@ internal sealed class ManagedStart(
         if (record.Peers.Count == 0)
         {
             string database = !files.FileExists(options.DatabasePath) ? ""
-                : $" (its database has all but the last writes: etcdutl restore {options.DatabasePath} --skip-hash-check)";
+                : ShellLine.Of($" (its database has all but the last writes: "
+                    + $"etcdutl restore {options.DatabasePath:path} --skip-hash-check)");
             throw new BootException(
                 $"{loss}; it is the only member, and does not start without its data",
                 $"put the data back, or restore it from a backup with `etcdutl restore`{database}; to begin an empty cluster, move "

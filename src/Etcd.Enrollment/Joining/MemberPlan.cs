@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 
@@ -56,7 +57,7 @@ public sealed class MemberPlan
         {
             throw new JoinException(
                 $"the token is for the name {invitation.Name}, not for {name}",
-                $"join with --name {invitation.Name}, or get another token: etcdctl member invite {name}");
+                ShellLine.Of($"join with --name {invitation.Name}, or get another token: etcdctl member invite {name}"));
         }
     }
 

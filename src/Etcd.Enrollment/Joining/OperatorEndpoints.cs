@@ -1,8 +1,8 @@
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;
 
@@ -19,9 +19,9 @@ internal sealed class OperatorEndpoints(string clientFolder)
     public string ListFile { get; } = Path.Combine(clientFolder, "endpoints");
 
     /// <summary>The line of <see cref="SettingsFile"/> that reads <see cref="ListFile"/>.</summary>
-    public string ReadingLine => $"if [ -s {Quote(ListFile)} ]; then ETCDCTL_ENDPOINTS=\"$(cat {Quote(ListFile)})\"; fi";
+    public string ReadingLine => ShellLine.Of($"if [ -s {ListFile} ]; then ETCDCTL_ENDPOINTS=\"$(cat {ListFile})\"; fi");
 
-    public static string LineOf(IEnumerable<string> urls) => Assignment + Quote(string.Join(',', urls));
+    public static string LineOf(IEnumerable<string> urls) => Assignment + ShellLine.Of($"{string.Join(',', urls)}");
 
     /// <exception cref="PkiException">It cannot be written.</exception>
     public void WriteList(IEnumerable<string> urls) => ManagedFiles.Real.WritePublic(ListFile, $"{string.Join(',', urls)}\n");
@@ -31,14 +31,14 @@ internal sealed class OperatorEndpoints(string clientFolder)
     public void Create(IReadOnlyList<string> urls, bool isWritable)
     {
         WriteList(urls);
-        string text = $"""
-            # Makes etcdctl act as root: . {Quote(SettingsFile)}
-            {LineOf(urls)}
-            export ETCDCTL_CACERT={Quote(Path.Combine(clientFolder, "ca.pem"))}
-            export ETCDCTL_CERT={Quote(Path.Combine(clientFolder, "client.pem"))}
-            export ETCDCTL_KEY={Quote(Path.Combine(clientFolder, "client-key.pem"))}
+        string text = ShellLine.Of($"""
+            # Makes etcdctl act as root: . {SettingsFile}
+            {LineOf(urls):ready}
+            export ETCDCTL_CACERT={Path.Combine(clientFolder, "ca.pem")}
+            export ETCDCTL_CERT={Path.Combine(clientFolder, "client.pem")}
+            export ETCDCTL_KEY={Path.Combine(clientFolder, "client-key.pem")}
 
-            """;
+            """);
         AtomicFile.WriteReadOnly(SettingsFile, Encoding.UTF8.GetBytes(isWritable ? text : $"{text}{ReadingLine}\n"), AtomicFile.PublicMode);
     }
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -7,7 +8,6 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Workers;
 using Etcd.Store.Membership;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;
 
@@ -115,7 +115,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
             log.Warn(
                 "cannot keep the endpoints in etcdctl.env current", LogField.Error(failure),
                 ("fix", $"let the server's user write to {OperatorFolder}, and run as root: "
-                    + $"echo {Quote(endpoints.ReadingLine)} >> {Quote(endpoints.SettingsFile)}"));
+                    + ShellLine.Of($"echo {endpoints.ReadingLine} >> {endpoints.SettingsFile}")));
         }
     }
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Membership;
@@ -70,7 +71,7 @@ internal sealed class Vacancy(IMember member)
             StoredMember[] down = [.. rest.Voters.Where(voter => !IsUp(voter))];
             throw new JoinException(
                 $"the cluster takes no new member while {Names(down)} is down",
-                $"start it, or replace it first: etcdctl member invite {Names(down[..1])}",
+                ShellLine.Of($"start it, or replace it first: etcdctl member invite {Names(down[..1]):operand}"),
                 Outcome.Unavailable);
         }
         StoredMember[] recent = [.. rest.Voters.Where(voter => !(member.ConditionOf(voter.Id).ConnectedFor >= s_healthy))];

@@ -1,5 +1,6 @@
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Rotating;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Managed;
 
@@ -141,5 +142,5 @@ internal static class CertificateHealth
     }
 
     private static HealthProblem Run(HealthLevel level, string summary, params string[] command) =>
-        new(level, summary) { Fix = $"etcdctl {string.Join(' ', command)}", Etcdctl = command };
+        new(level, summary) { Fix = ShellLine.Of($"etcdctl {command}"), Etcdctl = command };
 }

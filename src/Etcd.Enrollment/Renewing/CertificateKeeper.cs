@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
@@ -176,7 +177,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             ? authority
             : throw new PkiException(
                 $"{files.PeerTrustFile} has none of the CAs in {folder}, which may be those of another cluster",
-                $"correct --ca-dir, or if that folder is right: rm {files.PeerTrustFile}");
+                ShellLine.Of($"correct --ca-dir, or if that folder is right: rm {files.PeerTrustFile:path}"));
     }
 
     private void Written(string file, string reason)

@@ -1,4 +1,5 @@
 using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
@@ -62,8 +63,8 @@ internal sealed class RequestedChange(CaChange change, ClusterAuthority own)
         {
             throw new PkiException(
                 KeyTypes.ClientWarning + (clients.Length > 0 ? $". This cluster has the clients {string.Join(", ", clients)}" : ""),
-                $"to leave the clients as they are: etcdctl pki rotate --peers --key-type {change.KeyType}; "
-                    + "if all have ML-DSA, add --force");
+                ShellLine.Of($"to leave the clients as they are: etcdctl pki rotate --peers --key-type {change.KeyType}; "
+                    + $"if all have ML-DSA, add --force"));
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed record AccessProblem(string Path, string Reason, string Owner, str
     public bool IsClosedFolder { get; init; }
 
     /// <summary>The command that solves a problem of <see cref="FindForReading"/>.</summary>
-    public string ReadingFix => IsClosedFolder ? $"chmod o+x {PosixShell.Quote(Path)}" : $"chown {User} {PosixShell.Quote(Path)}";
+    public string ReadingFix => IsClosedFolder ? ShellLine.Of($"chmod o+x {Path:path}") : ShellLine.Of($"chown {User} {Path:path}");
 
     /// <summary>Asks the system whether this process may read and write a file, or read, write and enter a folder.</summary>
     /// <returns>Null if it may, or if nothing has this name.</returns>

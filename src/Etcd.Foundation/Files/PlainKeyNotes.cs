@@ -33,10 +33,8 @@ public static class PlainKeyNotes
         string[] notes = [.. keys.Select(key => TryWrite(Path.GetFullPath(folder), key)).OfType<string>()];
         return "Warning: this machine's member seals its keys, and this command has left a plain private key on its disk. "
             + "Copy the files to where they are needed, and then delete the key here:\n"
-            + $"  shred -u {Quote(keys)}{(notes.Length > 0 ? $" && rm {Quote(notes)}" : "")}\n"
+            + ShellLine.Of($"  shred -u {keys:path}") + (notes.Length > 0 ? ShellLine.Of($" && rm {notes:path}") : "") + "\n"
             + "Deleted blocks may stay readable, so it is safer to write to a folder in memory, such as one in /run.";
-
-        static string Quote(string[] paths) => string.Join(' ', paths.Select(static path => PosixShell.Quote(path)));
     }
 
     public static bool IsNote(string path) => Path.GetFileName(path).StartsWith(Prefix, StringComparison.Ordinal);

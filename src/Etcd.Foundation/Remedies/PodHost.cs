@@ -4,7 +4,7 @@ namespace Etcd.Foundation.Remedies;
 public sealed record PodHost(string Pod, string Namespace)
 {
     /// <summary>The start of a command about this pod. An empty namespace leaves the choice to kubectl.</summary>
-    public string Kubectl => Namespace.Length > 0 ? $"kubectl --namespace {PosixShell.Quote(Namespace)}" : "kubectl";
+    public string Kubectl => Namespace.Length > 0 ? ShellLine.Of($"kubectl --namespace {Namespace}") : "kubectl";
 
     /// <returns>Null unless the URL or name has such a host.</returns>
     public static PodHost? Parse(string url) =>

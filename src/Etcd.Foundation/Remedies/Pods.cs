@@ -18,5 +18,5 @@ public sealed class Pods(params PodHost[] pods) : Deployment
         _ => new(Show, []),
     };
 
-    private static string Kubectl(string verb, PodHost host) => $"{host.Kubectl} {verb} {PosixShell.Quote(host.Pod)}";
+    private static string Kubectl(string verb, PodHost host) => ShellLine.Of($"{host.Kubectl:ready} {verb:ready} {host.Pod}");
 }

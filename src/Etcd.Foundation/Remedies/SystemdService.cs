@@ -16,10 +16,10 @@ public sealed class SystemdService(IReadOnlyList<string> machines, bool mayLackS
     private const string ReadOutput = "read its standard error instead of the journal";
 
     /// <summary>A command for advice that arises only under systemd, because the caller has read or written that unit.</summary>
-    public static string Command(string verb, string unit = "etcd") => $"systemctl {verb} {unit}";
+    public static string Command(string verb, string unit = "etcd") => ShellLine.Of($"systemctl {verb:ready} {unit}");
 
     /// <inheritdoc cref="Command"/>
-    public static string Journal(string unit) => $"journalctl --unit={unit}";
+    public static string Journal(string unit) => ShellLine.Of($"journalctl --unit={unit}");
 
     public override Remedy Render(MachineAction action, string argument = "") => action switch
     {
@@ -46,12 +46,14 @@ public sealed class SystemdService(IReadOnlyList<string> machines, bool mayLackS
         MachineAction.ReadRepairs => InWords("read `journalctl --unit=etcd --grep=server/repair --lines=10`"),
         MachineAction.PrintRecentLog => new("journalctl -u etcd --since -1h", machines),
         MachineAction.FindSetting =>
-            InWords($"find the setting with `systemctl cat etcd | grep -i {argument}; grep -ris {argument} /etc/etcd /etc/default/etcd`"),
+            InWords(ShellLine.Of($"find the setting with `systemctl cat etcd | grep -i {argument}; "
+                + $"grep -ris {argument} /etc/etcd /etc/default/etcd`")),
         MachineAction.AllowWriting => InWords($"add ReadWritePaths={argument} with `systemctl edit etcd`"),
         MachineAction.MountForWriting =>
             InWords($"mount it for writing; under systemd, add ReadWritePaths={argument} to [Service] with: "
                 + $"{PosixShell.Sudo}systemctl edit etcd"),
-        MachineAction.ListConnections => new($"ss --tcp --numeric --processes state established '( sport = :{argument} )'", machines),
+        MachineAction.ListConnections =>
+            new(ShellLine.Of($"ss --tcp --numeric --processes state established {$"( sport = :{argument} )"}"), machines),
         MachineAction.Run => new(argument, machines),
         _ => throw new ArgumentOutOfRangeException(nameof(action)),
     };

@@ -1,6 +1,7 @@
 using Etcd.Api;
 using Etcd.Console;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Platform;
 using Etcd.Grpc.Server;
@@ -342,12 +343,17 @@ public sealed class ServerOptions
         {
             // A managed cluster's server certificate stands for no user.
             if (CaDir.Length > 0 && new ClusterLayout(Path.Combine(CaDir, "..")) is var layout && File.Exists(layout.Client.Key))
-                return $"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}";
-            string trust = ClientTls.TrustedCaFile.Length > 0 ? $"--cacert={ClientTls.TrustedCaFile}" : "--insecure-skip-tls-verify";
+                return ShellLine.Of($"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}");
+            string trust = ClientTls.TrustedCaFile.Length > 0
+                ? ShellLine.Of($"--cacert={ClientTls.TrustedCaFile}")
+                : "--insecure-skip-tls-verify";
             // A pipe or a credential of systemd ends with this process.
             string passwords = KeyPasswordFile.Length == 0 ? ""
-                : $" --key-password-file={(FileStatus.Read(KeyPasswordFile) is { IsStream: false } ? KeyPasswordFile : "PASSWORD-FILE")}";
-            return ClientTls.ClientCertAuth ? $"{trust} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}{passwords}" : trust;
+                : FileStatus.Read(KeyPasswordFile) is { IsStream: false } ? ShellLine.Of($" --key-password-file={KeyPasswordFile}")
+                : " --key-password-file=PASSWORD-FILE";
+            return ClientTls.ClientCertAuth
+                ? ShellLine.Of($"{trust:ready} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}{passwords:ready}")
+                : trust;
         }
     }
 

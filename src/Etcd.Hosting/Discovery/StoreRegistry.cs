@@ -24,9 +24,11 @@ internal sealed class StoreRegistry(EtcdClient client, string token, TimeSpan re
     {
         KeyValue? size = await AskAsync(limit => client.Kv.GetAsync(_sizeKey, limit), cancellationToken);
         if (size is null)
-            throw new RegistryRefusal("discovery: size key not found", $"put the number of members there first: etcdctl put {PosixShell.Quote(_sizeKey)} 3");
+            throw new RegistryRefusal(
+                "discovery: size key not found", ShellLine.Of($"put the number of members there first: etcdctl put {_sizeKey} 3"));
         if (!int.TryParse(size.Value.ToStringUtf8().Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int members) || members == 0)
-            throw new RegistryRefusal("discovery: size key is bad", $"it must be the number of members: etcdctl put {PosixShell.Quote(_sizeKey)} 3");
+            throw new RegistryRefusal(
+                "discovery: size key is bad", ShellLine.Of($"it must be the number of members: etcdctl put {_sizeKey} 3"));
         RangeResponse all = await AskAsync(limit => client.Kv.RangeAsync(KeyRange.Prefix(_members), limit), cancellationToken);
         return new RegistryView(
             members,

@@ -1,4 +1,5 @@
 using Etcd.Encryption.Sources;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Hosting.Configuration;
 using Etcd.Server;
@@ -30,7 +31,7 @@ internal static class UnfinishedChanges
             yield return new HealthProblem(HealthLevel.Warning, "is listed under another peer URL than its settings have")
             {
                 Cause = $"the other members call {string.Join(',', listed.PeerUrls)}",
-                Fix = $"if it has moved: etcdctl member update {listed.Id:x} --peer-urls={string.Join(',', own)}",
+                Fix = ShellLine.Of($"if it has moved: etcdctl member update {listed.Id:x} --peer-urls={string.Join(',', own)}"),
                 Etcdctl = ["member", "list"],
             };
         }

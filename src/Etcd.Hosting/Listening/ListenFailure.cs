@@ -39,7 +39,7 @@ internal static class ListenFailure
     {
         string port = address[(address.LastIndexOf(':') + 1)..];
         if (reason is DirectoryNotFoundException)
-            return $"create it (mkdir -p {PosixShell.Quote(Path.GetDirectoryName(address)!)}), or choose another path with {flag}";
+            return $"create it ({ShellLine.Of($"mkdir -p {Path.GetDirectoryName(address)!:path}")}), or choose another path with {flag}";
         return (reason as SocketException)?.SocketErrorCode switch
         {
             SocketError.AddressAlreadyInUse when isPath => $"stop the process that listens there, or choose another path with {flag}",
@@ -58,5 +58,7 @@ internal static class ListenFailure
     }
 
     private static string ListenerCommand(string port) =>
-        Os.IsLinux ? $"ss -ltnp 'sport = :{port}'" : Os.IsUnix ? $"lsof -nP -iTCP:{port} -sTCP:LISTEN" : $"netstat -ano | findstr :{port}";
+        Os.IsLinux ? ShellLine.Of($"ss -ltnp {$"sport = :{port}"}")
+        : Os.IsUnix ? ShellLine.Of($"lsof -nP -iTCP:{port} -sTCP:LISTEN")
+        : ShellLine.Of($"netstat -ano | findstr :{port}");
 }

@@ -102,7 +102,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             yield return new(HealthLevel.Warning, "cannot see how its credentials are bound, so it may not start after a reboot")
             {
                 Cause = $"the member's user may not read {string.Join(", ", hidden)}, and so cannot tell how its credentials are bound",
-                Fix = $"if that has no plain secret, run: chmod o+rX {string.Join(' ', hidden.Select(PosixShell.Quote))}",
+                Fix = ShellLine.Of($"if that has no plain secret, run: chmod o+rX {hidden:path}"),
             };
         }
         foreach (UnitCredential credential in unit.Credentials)

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
@@ -28,7 +29,7 @@ internal sealed class OwnUnit
     /// <summary>Whether root has just proved a start with other files than this member's. Any thread.</summary>
     public bool HasProvedChange { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    private string CheckCommand => _name == ServerLaunch.UsualUnit ? "etcd check" : $"etcd check --unit {_name}";
+    private string CheckCommand => _name == ServerLaunch.UsualUnit ? "etcd check" : ShellLine.Of($"etcd check --unit {_name}");
 
     /// <returns>Null unless a unit starts this program itself. A test runner or a container engine may be a service too.</returns>
     public static OwnUnit? Find()

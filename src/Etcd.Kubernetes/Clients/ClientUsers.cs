@@ -1,13 +1,13 @@
 using System.Text;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Clients;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Google.Protobuf;
-using static Etcd.Foundation.PosixShell;
 
 namespace Etcd.Kubernetes.Clients;
 
@@ -31,7 +31,8 @@ internal sealed class ClientUsers(IMember member, Logger log)
         {
             throw new KubernetesException(
                 $"the user {name} has a password, which would get the client's rights",
-                $"set clients.{name}.passwordSecret, rename the client, or: etcdctl user delete {name}");
+                $"set clients.{name}.passwordSecret, rename the client, or: "
+                    + ShellLine.Of($"etcdctl user delete {name:operand}"));
         }
         // Whether a user can have a password is fixed when it is added.
         if (password is null ? user is { Password.IsEmpty: false } : user is { Options.NoPassword: true })
@@ -54,7 +55,7 @@ internal sealed class ClientUsers(IMember member, Logger log)
     private static async Task<string> ReadPasswordAsync(IKubernetes home, DeclaredClient client, CancellationToken cancellationToken)
     {
         (string secret, string key) = (client.PasswordSecret!, client.PasswordKey);
-        string kubectl = $"kubectl --namespace {Quote(home.Namespace)}";
+        string kubectl = ShellLine.Of($"kubectl --namespace {home.Namespace}");
         string place = $"client {client.Name}: the Secret {secret} in the namespace {home.Namespace}", password;
         try
         {
@@ -64,8 +65,8 @@ internal sealed class ClientUsers(IMember member, Logger log)
         {
             throw new KubernetesException(
                 $"{place} is missing",
-                $"run: printf %s $(openssl rand -hex 16) | {kubectl} create secret generic {Quote(secret)} "
-                    + $"--from-file {Quote($"{key}=/dev/stdin")}");
+                ShellLine.Of($"run: printf %s $(openssl rand -hex 16) | {kubectl:ready} create secret generic {secret} "
+                    + $"--from-file {$"{key}=/dev/stdin"}"));
         }
         string? flaw = password.Length == 0 ? "no password"
             : Encoding.UTF8.GetByteCount(password) > MaxPasswordBytes ? $"a password of more than {MaxPasswordBytes} bytes"
@@ -75,8 +76,8 @@ internal sealed class ClientUsers(IMember member, Logger log)
         return flaw is null ? password : throw new KubernetesException(
             $"{place} has {flaw} under the key {key}",
             $"correct clients.{client.Name}.passwordKey, or run: "
-                + $"printf 'stringData: {{\"%s\": \"%s\"}}' {Quote(key)} $(openssl rand -hex 16) | "
-                + $"{kubectl} patch secret {Quote(secret)} --patch-file /dev/stdin");
+                + ShellLine.Of($"printf 'stringData: {{\"%s\": \"%s\"}}' {key} $(openssl rand -hex 16) | "
+                + $"{kubectl:ready} patch secret {secret} --patch-file /dev/stdin"));
     }
 
     /// <summary>A change ends the user's tokens and watches, so a new leader must not set the same password again.</summary>

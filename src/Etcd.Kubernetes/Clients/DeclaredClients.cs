@@ -1,9 +1,9 @@
 using Etcd.Enrollment;
 using Etcd.Enrollment.Clients;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -68,13 +68,15 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
         {
             throw new KubernetesException(
                 $"client {client.Name}: the namespace {other} is missing, or lacks the chart's Role for these pods",
-                $"correct clients.{client.Name}.namespace, or run `kubectl create namespace {other}`; then apply the chart again");
+                $"correct clients.{client.Name}.namespace, "
+                    + ShellLine.Of($"or run `kubectl create namespace {other}`; then apply the chart again"));
         }
         if (client.Roles.FirstOrDefault(name => !CanBeGranted(name)) is { } missing)
         {
             throw new KubernetesException(
                 $"client {client.Name}: there is no role {missing}",
-                $"correct clients.{client.Name}.roles in the chart's values, or: etcdctl role add {ShellWord.Quote(missing)}");
+                $"correct clients.{client.Name}.roles in the chart's values, or: "
+                    + ShellLine.Of($"etcdctl role add {missing:operand}"));
         }
     }
 

@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+
 namespace Etcd.Kubernetes.Clients;
 
 /// <summary>Keeps two releases that name the same Secret from overwriting each other's keys. One caller at a time.</summary>
@@ -27,9 +29,10 @@ internal sealed class SecretOwners(StatefulSet set)
             return;
         _foreign[client.Name] = (secret.Uid, owner);
         string name = client.SecretOf(set);
+        string patch = $"stringData: {{{Key}: {ValueIn(home)}}}";
         throw new KubernetesException(
             $"client {client.Name}: the Secret {name} in the namespace {home.Namespace} is filled by {owner}",
             $"set clients.{client.Name}.secretName to another name; or, to take the Secret over, run: "
-                + $"kubectl --namespace {home.Namespace} patch secret {name} --patch 'stringData: {{{Key}: {ValueIn(home)}}}'");
+                + ShellLine.Of($"kubectl --namespace {home.Namespace} patch secret {name} --patch {patch}"));
     }
 }

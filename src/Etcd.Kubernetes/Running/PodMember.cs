@@ -1,5 +1,6 @@
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -135,7 +136,8 @@ internal sealed class PodMember(
             .Where(static problem => problem.Level >= HealthLevel.Warning).OrderByDescending(static problem => problem.Level)
             .Select(static problem => problem.Summary));
         return problems.Length == 0 ? null
-            : $"this member {problems}; run: kubectl exec {run.Options.Name} --namespace {set.Kubernetes!.Namespace} -- etcdctl doctor";
+            : $"this member {problems}; run: "
+                + ShellLine.Of($"kubectl exec {run.Options.Name} --namespace {set.Kubernetes!.Namespace} -- etcdctl doctor");
     }
 
     /// <summary>A cluster that serves is not stopped for a record, which may be the wrong one.</summary>

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Server;
 using Etcd.Store.Membership;
@@ -32,8 +33,8 @@ internal sealed class RolloutGate(IMember member, string peerUrl, Func<ulong, bo
             Cause = $"it advertises {peerUrl}, and its peers dial {string.Join(", ", listed)}",
             Fix = listed.Contains(peerUrl)
                 ? "check DNS, network policies and the pods' peer TLS settings; or take the last change back, and delete this pod"
-                : "take the last change back, and delete this pod; or, if the other pods can dial the new URL, run as root: "
-                    + $"etcdctl member update {member.MemberId:x} --peer-urls={peerUrl}",
+                : ShellLine.Of($"take the last change back, and delete this pod; or, if the other pods can dial the new URL, run as root: "
+                    + $"etcdctl member update {member.MemberId:x} --peer-urls={peerUrl}"),
         };
     }
 

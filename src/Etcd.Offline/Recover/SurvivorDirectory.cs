@@ -158,8 +158,9 @@ public sealed class SurvivorDirectory
         {
             throw new OfflineException(
                 $"{Folders.Wal} holds no write-ahead log",
-                $"if the member has a --wal-dir, give it, too (DATA-DIR:WAL-DIR). If the log is lost, leave this survivor out, "
-                + $"or use its database alone: etcdutl restore {PosixShell.Quote(Folders.Database)} --skip-hash-check");
+                ShellLine.Of($"if the member has a --wal-dir, give it, too (DATA-DIR:WAL-DIR). "
+                + $"If the log is lost, leave this survivor out, "
+                + $"or use its database alone: etcdutl restore {Folders.Database:path} --skip-hash-check"));
         }
         return StoppedMember.Read(_files, Folders, _keys);
     }

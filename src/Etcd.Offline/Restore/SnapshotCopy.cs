@@ -38,8 +38,9 @@ public static class SnapshotCopy
         {
             throw new OfflineException(
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}",
-                "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead. "
-                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {PosixShell.Quote(snapshotPath)}` copies what can be read");
+                ShellLine.Of($"the file is damaged, or was copied while etcd wrote to it: "
+                + $"take a snapshot with `etcdctl snapshot save` instead. "
+                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {snapshotPath:path}` copies what can be read"));
         }
     }
 }

@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -50,7 +51,9 @@ internal sealed class EndpointCheck(
         catch (Exception error) when (error is SocketException || (error is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
             string reason = error is SocketException socket ? socket.Message : "no answer within 5 s";
-            Add(FindingLevel.Error, $"cannot be reached: {reason}", $"is the member running, and does it listen there? On its machine: ss -ltnp | grep {port.ToString(CultureInfo.InvariantCulture)}");
+            Add(
+                FindingLevel.Error, $"cannot be reached: {reason}",
+                ShellLine.Of($"is the member running, and does it listen there? On its machine: ss -ltnp | grep {port}"));
             return _findings;
         }
         if (url.Scheme == "http")

@@ -3,12 +3,12 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
 
@@ -61,7 +61,7 @@ internal sealed class FileCatalog
         {
             _findings.Add(new Finding(
                 FindingLevel.Error, path, $"cannot be read: {error.Message}",
-                $"check the name, and the mode with: ls -l {ShellWord.Quote(path)}"));
+                ShellLine.Of($"check the name, and the mode with: ls -l {path:path}")));
             return;
         }
         if (PemItem.DescribeJoined(text) is { } joined)
@@ -76,8 +76,8 @@ internal sealed class FileCatalog
         {
             _findings.Add(new Finding(
                 FindingLevel.Error, path, "is not a PEM file: it has no -----BEGIN …----- block",
-                $"if it is DER: openssl x509 -inform der -in {ShellWord.Quote(path)} "
-                + $"-out {ShellWord.Quote(Path.ChangeExtension(path, ".pem"))} # pkey for a key"));
+                ShellLine.Of($"if it is DER: openssl x509 -inform der -in {path} "
+                + $"-out {Path.ChangeExtension(path, ".pem")} # pkey for a key")));
             return;
         }
         using X509Certificate2? first = blocks
@@ -145,7 +145,7 @@ internal sealed class FileCatalog
         {
             _findings.Add(new Finding(
                 FindingLevel.Warning, path, "is a private key that every user of this machine can read",
-                $"chmod 600 {ShellWord.Quote(path)}"));
+                ShellLine.Of($"chmod 600 {path:path}")));
         }
     }
 

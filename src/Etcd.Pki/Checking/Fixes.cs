@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
@@ -29,22 +30,25 @@ internal sealed class Fixes
             "its member renews it while it runs; if it runs, see why it cannot: etcdctl doctor",
         { OrganizationalUnit: [var unit] } when unit.StartsWith(ClusterCertificates.ClientUnit, StringComparison.Ordinal) =>
             expired && Holder.Of(certificate) is var client
-                ? $"as root: etcdctl client add {AsArgument(client.Name, client.IsProxy ? " --proxy" : "")}"
+                ? client.IsProxy
+                    ? ShellLine.Of($"as root: etcdctl client add {ShellLine.Operand(client.Name, $"--proxy"):ready}")
+                    : ShellLine.Of($"as root: etcdctl client add {client.Name:operand}")
                 : "with its settings: etcdctl client renew",
         _ => null,
     };
 
     /// <summary>Adds the user that a certificate names.</summary>
     public static string AddUser(string commonName) =>
-        $"etcdctl user add {AsArgument(commonName, " --no-password")} && etcdctl user grant-role {AsArgument(commonName, "")} ROLE";
+        ShellLine.Of($"etcdctl user add {ShellLine.Operand(commonName, $"--no-password"):ready} "
+            + $"&& etcdctl user grant-role {commonName:operand} ROLE");
 
     /// <summary>Issues a certificate again for the same key, with other names or another usage.</summary>
     public string Reissue(string path, X509Certificate2 certificate, EtcdRole role, IEnumerable<string> moreHosts)
     {
-        string basePath = ShellWord.Quote(WithoutExtension(path));
-        return $"cfssl gencsr -key {ShellWord.Quote(KeyPathOf(path))} -cert {ShellWord.Quote(path)} | cfssljson -bare {basePath} && "
-            + $"cfssl sign {Authority(path, role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} "
-            + $"| cfssljson -bare {basePath}"
+        string basePath = WithoutExtension(path);
+        return ShellLine.Of($"cfssl gencsr -key {KeyPathOf(path)} -cert {path} | cfssljson -bare {basePath:path} && "
+            + $"cfssl sign {Authority(path, role, certificate, moreHosts):ready} {basePath:path}.csr "
+            + $"| cfssljson -bare {basePath:path}")
             + Move(WithoutExtension(path) + ".pem", path);
     }
 
@@ -58,8 +62,8 @@ internal sealed class Fixes
         request.EndObject();
         // The echo of some shells takes backslashes as escapes, with which a name could end its JSON string.
         string json = request.ToString(), print = json.Contains('\\', StringComparison.Ordinal) ? "printf %s" : "echo";
-        return $"{print} {ShellWord.Quote(json)} | cfssl gencert {Authority(path, role, certificate, [])} - "
-            + $"| cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
+        return ShellLine.Of($"{print:ready} {json} | cfssl gencert {Authority(path, role, certificate, []):ready} - "
+            + $"| cfssljson -bare {WithoutExtension(path):path}")
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
 
@@ -79,23 +83,19 @@ internal sealed class Fixes
         return !File.Exists(usual) && File.Exists(other) ? other : usual;
     }
 
-    /// <summary>A name from a certificate as a command's argument. One that looks like a flag follows <c>--</c>.</summary>
-    /// <param name="flags">Empty, or flags with a blank before each.</param>
-    private static string AsArgument(string name, string flags) =>
-        name.StartsWith('-') ? $"{flags} -- {ShellWord.Quote(name)}".TrimStart() : ShellWord.Quote(name) + flags;
-
     // cfssljson chooses the endings of its files, and kubeadm, for one, has others.
-    private static string Move(string written, string wanted) => written == wanted ? "" : $" && mv {ShellWord.Quote(written)} {ShellWord.Quote(wanted)}";
+    private static string Move(string written, string wanted) =>
+        written == wanted ? "" : ShellLine.Of($" && mv {written:path} {wanted:path}");
 
     private string Authority(string path, EtcdRole role, X509Certificate2 certificate, IEnumerable<string> moreHosts)
     {
         string hosts = string.Join(',', AlternativeNames.Of(certificate).ToHosts().Concat(moreHosts).Distinct(StringComparer.OrdinalIgnoreCase));
-        string hostFlag = hosts.Length > 0 ? $" -hostname={ShellWord.Quote(hosts)}" : "";
+        string hostFlag = hosts.Length > 0 ? ShellLine.Of($" -hostname={hosts}") : "";
         // Without profiles cfssl issues for a year, for servers and clients alike.
-        string configFlag = File.Exists(_profiles) ? $" -config={ShellWord.Quote(_profiles)}" : "";
+        string configFlag = File.Exists(_profiles) ? ShellLine.Of($" -config={_profiles}") : "";
         string peerAuthority = Path.Combine(Path.GetDirectoryName(_authority) ?? "", "peer-ca.pem");
         string ca = Path.GetFileName(path) == "peer.pem" && File.Exists(peerAuthority) ? peerAuthority : _authority;
-        return $"-ca={ShellWord.Quote(ca)} -ca-key={ShellWord.Quote(KeyPathOf(ca))}{configFlag} -profile={ProfileOf(role)}{hostFlag}";
+        return ShellLine.Of($"-ca={ca} -ca-key={KeyPathOf(ca)}{configFlag:ready} -profile={ProfileOf(role)}{hostFlag:ready}");
     }
 
     // Members and clients of a set-up have copies of ca.pem; the key and the profiles are in its folder ca/ (see ClusterLayout).

@@ -90,7 +90,7 @@ internal static class Authorities
         DateTime end = certificate.NotAfter.ToUniversalTime();
         string text = $"good until {end:yyyy-MM-dd}";
         return end - clock.GetUtcNow().UtcDateTime < renewBefore
-            ? $"{text}; replace it with: etcdctl pki rotate --out {ShellWord.Quote(directory)}"
+            ? $"{text}; replace it with: " + ShellLine.Of($"etcdctl pki rotate --out {directory}")
             : text;
     }
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -134,7 +135,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             throw new PkiException(
                 $"{first} is still from the old authority",
                 WaitsForRetire
-                    ? $"restart every client that keeps running, then run: etcdctl pki retire --out {ShellWord.Quote(directory)}"
+                    ? ShellLine.Of($"restart every client that keeps running, then run: etcdctl pki retire --out {directory}")
                     : "run stage 2 first: --stage 2");
         }
         return Drive(RotationStep.Servers, RotationStep.None, TimeSpan.Zero, EndsOldTrust);
@@ -267,7 +268,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             {
                 throw new PkiException(
                     $"another rotation is under way, to {KeyTypes.NameOf(made)}",
-                    $"complete it first: etcdctl pki rotate --out {ShellWord.Quote(directory)}");
+                    ShellLine.Of($"complete it first: etcdctl pki rotate --out {directory}"));
             }
         }
         Authorities.CheckLife(life, "--ca-life");

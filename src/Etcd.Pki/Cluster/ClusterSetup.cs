@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -23,11 +24,13 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         plan.Key.Check();
         Authorities.CheckLife(plan.AuthorityLife, "--ca-life");
         Authorities.CheckLife(plan.CertificateLife, "--life");
+        if (plan.InstallDirectory?.Any(char.IsControl) == true)
+            throw new PkiException("--install-dir has a control character, which a systemd unit cannot name", "choose another folder");
         var layout = new ClusterLayout(plan.Directory);
         if (new CaRotation(plan.Directory, clock, log).IsUnderWay)
             throw new PkiException(
                 $"{layout.Root}: the authority is being rotated",
-                $"finish it first: etcdctl pki rotate --out {ShellWord.Quote(plan.Directory)}");
+                ShellLine.Of($"finish it first: etcdctl pki rotate --out {plan.Directory}"));
         CheckKeyType(plan, layout);
         PairPath client = layout.ClientOf(plan.ClientName);
         if (plan.Members.Any(static member => member.Name == "clients") && (client != layout.Client || layout.Clients().Skip(1).Any()))
@@ -91,8 +94,8 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         {
             throw new PkiException(
                 $"{ca.Certificate} has a key of the type {KeyTypes.NameOf(Authorities.TypeOf(ca))}, and pki up replaces no CA",
-                $"leave --key-type out; or run: etcdctl pki rotate --out {ShellWord.Quote(plan.Directory)} --stage 1 "
-                    + $"--key-type {KeyTypes.NameOf(plan.Key)}");
+                ShellLine.Of($"leave --key-type out; or run: etcdctl pki rotate --out {plan.Directory} --stage 1 "
+                    + $"--key-type {KeyTypes.NameOf(plan.Key)}"));
         }
     }
 

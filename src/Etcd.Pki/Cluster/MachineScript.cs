@@ -1,4 +1,4 @@
-using static Etcd.Pki.Text.ShellWord;
+using Etcd.Foundation;
 
 namespace Etcd.Pki.Cluster;
 
@@ -19,20 +19,20 @@ internal static class MachineScript
     /// <param name="data">The data directory.</param>
     /// <param name="peerUrl">The member's own: a data directory that does not mention it belongs to another cluster.</param>
     /// <param name="admitsUser">Whether it lets the user etcd enter the folder.</param>
-    public static string Text(string folder, string data, string peerUrl, bool admitsUser = true) => $$"""
+    public static string Text(string folder, string data, string peerUrl, bool admitsUser = true) => ShellLine.Of($$"""
         #!/bin/sh
         # Prepares this machine to run its member with the packaged etcd.service. Run it as root; it may be repeated.
         # --switch-unit also removes a copy of this folder's etcd.service from /etc/systemd/system, and restarts the member.
         # ROOT is put before every path, for tests.
         set -e
         root=${ROOT:-}
-        folder={{Quote(folder)}}
-        data={{Quote(data)}}
-        peer_url={{Quote(peerUrl)}}
+        folder={{folder}}
+        data={{data}}
+        peer_url={{peerUrl}}
         units=$root/etc/systemd/system
         fail() { echo "prepare.sh: $*" >&2; exit 1; }
 
-        {{(admitsUser ? AdmitUser : "")}}
+        {{(admitsUser ? AdmitUser : ""):ready}}
 
         # Debian's packages start a cluster of one when they are installed. On its data, this member would ignore the other members.
         if [ -d "$root$data/member/wal" ] && ! grep -rqaF "$peer_url" "$root$data/member"; then
@@ -54,10 +54,10 @@ internal static class MachineScript
 
         # The packaged unit reads /etc/etcd, and cannot see or write some other paths.
         settings=$(
-          [ "$folder" = /etc/etcd ] || echo "EnvironmentFile=$folder/etcd.conf"
+          [ "$folder" = /etc/etcd ] || {{PrintEnvironmentFile(folder):ready}}
           case ":$folder/:$data/" in *:/home/* | *:/root/* | *:/run/user/*) echo ProtectHome=no ;; esac
           case ":$folder/:$data/" in *:/tmp/* | *:/var/tmp/*) echo PrivateTmp=no ;; esac
-          case $data/ in /usr/* | /etc/* | /boot/*) echo "ReadWritePaths=\"$data\"" ;; esac
+          case $data/ in /usr/* | /etc/* | /boot/*) {{PrintWritablePath(data):ready}} ;; esac
         )
         if [ -n "$settings" ]; then
           mkdir -p "$units/etcd.service.d"
@@ -82,5 +82,18 @@ internal static class MachineScript
           systemctl daemon-reload
         fi
 
-        """;
+        """);
+
+    // An ordinary path keeps the short form, because pki up compares the script with the one that it wrote before.
+    private static string PrintEnvironmentFile(string folder) => IsPlainInUnit(folder)
+        ? "echo \"EnvironmentFile=$folder/etcd.conf\""
+        : Print($"EnvironmentFile={SettingsValue.ForUnitLine(folder + "/etcd.conf")}");
+
+    private static string PrintWritablePath(string data) => IsPlainInUnit(data)
+        ? "echo \"ReadWritePaths=\\\"$data\\\"\""
+        : Print($"ReadWritePaths={SettingsValue.ForUnit(data)}");
+
+    private static bool IsPlainInUnit(string path) => SettingsValue.ForUnit(path)[1..^1] == path;
+
+    private static string Print(string line) => ShellLine.Of($@"printf '%s\n' {line}");
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Pki.Files;
 
 namespace Etcd.Pki.Cluster;
@@ -76,7 +77,7 @@ internal sealed class MemberFiles
     {
         var text = new StringBuilder();
         foreach ((string flag, string value) in Settings().Concat(RevocationLists()))
-            text.Append(Variable(flag)).Append("=\"").Append(Escape(value)).Append("\"\n");
+            text.Append(Variable(flag)).Append('=').Append(SettingsValue.ForEnvironment(value)).Append('\n');
         return text.ToString();
     }
 
@@ -95,10 +96,6 @@ internal sealed class MemberFiles
 
     // Compat: Go's etcd takes a revocation list from a config file only under the names of its own structure.
     private static string YamlLists(string file) => $"ClientTLSInfo:\n  CRLFile: {file}\nPeerTLSInfo:\n  CRLFile: {file}\n";
-
-    /// <summary>Between double quotes, systemd and a shell read these four characters alike after a backslash.</summary>
-    private static string Escape(string value) =>
-        string.Concat(value.Select(static each => each is '\\' or '"' or '$' or '`' ? $"\\{each}" : $"{each}"));
 
     private static string Variable(string flag) => "ETCD_" + flag.ToUpperInvariant().Replace('-', '_');
 
@@ -157,7 +154,7 @@ internal sealed class MemberFiles
         flag.EndsWith("cert-file", StringComparison.Ordinal) || flag.EndsWith("key-file", StringComparison.Ordinal)
         || flag.EndsWith("client-cert-auth", StringComparison.Ordinal) || flag.EndsWith("trusted-ca-file", StringComparison.Ordinal);
 
-    private static string YamlScalar(string value) => value is "true" or "false" ? value : $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
+    private static string YamlScalar(string value) => value is "true" or "false" ? value : SettingsValue.ForYaml(value);
 
     private static string Url(string host, int port) => $"https://{host}:{port.ToString(CultureInfo.InvariantCulture)}";
 }

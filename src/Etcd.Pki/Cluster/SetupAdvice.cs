@@ -1,6 +1,6 @@
 using System.Globalization;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Pki.Cluster;
 
@@ -16,8 +16,8 @@ internal static class SetupAdvice
         return
         [
             .. plan.Members.SelectMany(member => Start(plan, member, layout.MemberFolder(member.Name))),
-            $"etcdctl --endpoints {Quote(endpoints)} --cacert {Quote(ClusterLayout.TrustFileOf(client))} "
-                + $"--cert {Quote(client.Certificate)} --key {Quote(client.Key)} endpoint health",
+            ShellLine.Of($"etcdctl --endpoints {endpoints} --cacert {ClusterLayout.TrustFileOf(client)} "
+                + $"--cert {client.Certificate} --key {client.Key} endpoint health"),
         ];
     }
 
@@ -26,9 +26,10 @@ internal static class SetupAdvice
         var layout = new ClusterLayout(plan.Directory);
         if (layout.SharesAuthority)
         {
-            yield return "members and clients share one CA, so every client certificate and every removed member passes at the peer port. "
-                + "Give the peers their own CA, in three stages without an outage:\n"
-                + $"  etcdctl pki rotate --out {Quote(plan.Directory)} --peers --stage 1";
+            yield return ShellLine.Of($"members and clients share one CA, "
+                + $"so every client certificate and every removed member passes at the peer port. "
+                + $"Give the peers their own CA, in three stages without an outage:\n"
+                + $"  etcdctl pki rotate --out {plan.Directory} --peers --stage 1");
         }
         string[] switches = [.. plan.Members.Select(member => SwitchUnit(plan, member, layout.MemberFolder(member.Name))).OfType<string>()];
         if (switches.Length > 0)
@@ -51,15 +52,15 @@ internal static class SetupAdvice
     private static string[] Start(ClusterPlan plan, ClusterMember member, string folder)
     {
         if (plan.InstallDirectory is not { } target)
-            return [$"etcd --config-file {Quote($"{folder}/etcd.yaml")}"];
-        string data = Quote(MemberFiles.DataDirectoryOf(plan, folder));
+            return [ShellLine.Of($"etcd --config-file {$"{folder}/etcd.yaml"}")];
+        string data = MemberFiles.DataDirectoryOf(plan, folder);
         return
         [
-            Ssh(member, $"getent passwd etcd >/dev/null || useradd --system --user-group etcd; mkdir -p {Quote(target)} "
-                + $"&& install -d -m 700 -o etcd -g etcd {data}"),
-            $"scp -pr {Quote(folder + "/.")} {Quote($"root@{member.UrlHost}:{target}/")}",
-            Ssh(member, $"chown -R etcd:etcd {Quote($"{target}/ssl")} && {Script(target)} "
-                + $"&& {SystemdService.Command("enable --now --no-block")}"),
+            Ssh(member, ShellLine.Of($"getent passwd etcd >/dev/null || useradd --system --user-group etcd; mkdir -p {target:path} "
+                + $"&& install -d -m 700 -o etcd -g etcd {data:path}")),
+            ShellLine.Of($"scp -pr {folder + "/.":path} {$"root@{member.UrlHost}:{target}/"}"),
+            Ssh(member, ShellLine.Of($"chown -R etcd:etcd {$"{target}/ssl":path} && {Script(target):ready} "
+                + $"&& {SystemdService.Command("enable --now --no-block"):ready}")),
         ];
     }
 
@@ -67,11 +68,11 @@ internal static class SetupAdvice
     {
         string unit = Path.Combine(folder, MemberFiles.OwnUnitName);
         return plan.InstallDirectory is { } target && File.Exists(unit)
-            ? $"{Ssh(member, $"{Script(target)} --switch-unit")} && rm {Quote(unit)}"
+            ? ShellLine.Of($"{Ssh(member, Script(target) + " --switch-unit"):ready} && rm {unit:path}")
             : null;
     }
 
-    private static string Script(string target) => $"sh {Quote($"{target}/{MachineScript.FileName}")}";
+    private static string Script(string target) => ShellLine.Of($"sh {$"{target}/{MachineScript.FileName}":path}");
 
-    private static string Ssh(ClusterMember member, string command) => $"ssh {Quote($"root@{member.Address}")} {Quote(command)}";
+    private static string Ssh(ClusterMember member, string command) => ShellLine.Of($"ssh {$"root@{member.Address}"} {command}");
 }

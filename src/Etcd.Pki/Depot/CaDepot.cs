@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -100,7 +101,7 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
         {
             throw new PkiException(
                 $"Get certificate request error: stat {HostFile(name, "csr")}: no such file or directory",
-                $"make it first: etcdctl pki new-cert {ShellWord.Quote(name)}");
+                ShellLine.Of($"make it first: etcdctl pki new-cert {name:operand}"));
         }
         RequireCa();
         Csr csr = CsrReader.Read(InputFile.ReadText(HostFile(name, "csr")));

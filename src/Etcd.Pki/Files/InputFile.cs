@@ -1,6 +1,6 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Files;
 
@@ -52,7 +52,7 @@ public static class InputFile
     {
         _ when path.Length == 0 => null, // The path is empty, and only the caller knows which setting is missing.
         FileNotFoundException or DirectoryNotFoundException => $"there is no {Path.GetFullPath(path)}: check the path",
-        UnauthorizedAccessException => $"this user may not read {path}: see ls -l {ShellWord.Quote(path)}",
+        UnauthorizedAccessException => $"this user may not read {path}: see {ShellLine.Of($"ls -l {path:path}")}",
         _ => null,
     };
 

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Text;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Text;
 using static Etcd.Pki.Files.FileReplacement;
 
 namespace Etcd.Pki.Managed;
@@ -106,7 +106,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         {
             throw error.IsUnsupportedKey() ? error.About($"the key in {path}")
                 : new PkiException(
-                    $"{path} is not a usable key: {error.Message}", $"remove it, and a new one is made: rm {ShellWord.Quote(path)}");
+                    $"{path} is not a usable key: {error.Message}", ShellLine.Of($"remove it, and a new one is made: rm {path:path}"));
         }
     }
 

@@ -4,10 +4,10 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
-using Etcd.Pki.Text;
 using Etcd.Store.AtRest;
 
 namespace Etcd.Restoring.Job;
@@ -88,7 +88,7 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
             return new ArchiveComparison(Own: null, Plan: null, 0, IsForeign: all.Count > 0 && claim is not { Timeline: null });
         }
         int number = own.Name.Number;
-        string restore = $"etcdutl restore {ShellWord.Quote(store.Url)} --timeline";
+        string restore = ShellLine.Of($"etcdutl restore {store.Url} --timeline");
         if (source.Timeline is null && all.LastOrDefault(each => each.Name.Number > number && !IsClaimed(each, claim)) is { } later)
         {
             throw Stop(
@@ -151,7 +151,7 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         {
             return ofCluster.FirstOrDefault(each => each.Name.Number == named) ?? throw Stop(
                 $"{store.Url} has no timeline {named} of the survivor's cluster {clusterId:x}",
-                $"see its timelines: etcdutl archive list {ShellWord.Quote(store.Url)}");
+                ShellLine.Of($"see its timelines: etcdutl archive list {store.Url}"));
         }
         // --force-new-cluster keeps the cluster id, and leaves the timelines up to the former one.
         Timeline? own = ofCluster.Where(each => IsClaimed(each, claim)).MaxBy(static each => each.Head.LastIndex)

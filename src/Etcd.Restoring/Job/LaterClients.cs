@@ -69,10 +69,10 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
         (IReadOnlyList<string> Administrators, IEnumerable<string> Users, IEnumerable<string> List) later) =>
     [
         .. FindDemoted(restored.Administrators.Intersect(later.Users), later.Administrators)
-            .Select(static user => $"etcdctl user revoke-role {PosixShell.Quote(user)} root"),
+            .Select(static user => ShellLine.Of($"etcdctl user revoke-role {user:operand} root")),
         .. IssuedList.From(later.List).Revocations.Except(IssuedList.From(restored.List).Revocations)
             .Where(one => restored.Roles.Contains(new ClientRole(one.Client.Name, one.Client.Generation).Name))
-            .Select(static one => $"etcdctl client revoke {PosixShell.Quote(one.Client.Name)} {PosixShell.Quote(one.Key)}"),
+            .Select(static one => ShellLine.Of($"etcdctl client revoke {one.Client.Name} {one.Key}")),
     ];
 
     /// <param name="later">Empty if it is not known, because an earlier release has written the set-up.</param>

@@ -220,11 +220,13 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         if (later is not null)
         {
             // The first member's restore has fenced this data.
-            string timeline = request.Source is ArchiveMoment { Point: not null } ? $" --timeline {data.Plan!.Timeline.Name.Number}" : "";
+            string timeline = request.Source is ArchiveMoment { Point: not null }
+                ? ShellLine.Of($" --timeline {data.Plan!.Timeline.Name.Number}")
+                : "";
             throw new OfflineException(
                 $"the archive ends at revision {data.Content.Revision}, and this member's {later}",
-                $"to keep those later writes, run `etcdutl recover{timeline}` on this member instead. "
-                + "To lose them, add --discard-later-writes");
+                ShellLine.Of($"to keep those later writes, run `etcdutl recover{timeline:ready}` on this member instead. "
+                + $"To lose them, add --discard-later-writes"));
         }
     }
 }

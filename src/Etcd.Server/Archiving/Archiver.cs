@@ -208,7 +208,8 @@ internal sealed class Archiver
                 $"check that the archive's volume is mounted on this machine, or copy the timeline back. {Otherwise}");
         }
         return timeline?.Damage is [var first, ..]
-            ? new(first.Message, $"`etcdutl archive verify {PosixShell.Quote(_store.Url)}` lists all damage; put the objects back. {Otherwise}")
+            ? new(first.Message,
+                ShellLine.Of($"`etcdutl archive verify {_store.Url}` lists all damage; put the objects back. ") + Otherwise)
             : null;
     }
 

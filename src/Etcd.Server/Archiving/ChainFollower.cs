@@ -220,7 +220,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
                 + "If this cluster is meant to replace that one, stop that one for good, and look here again after 30 s";
         }
         string restore = claim.IsCopy || claim.MayBeginTimeline ? ""
-            : $"If this cluster has lost that data, stop all members and run `etcdutl restore {PosixShell.Quote(store.Url)}` on each. ";
+            : ShellLine.Of($"If this cluster has lost that data, stop all members and run `etcdutl restore {store.Url}` on each. ");
         return $"if this is a copy or a trial, or another cluster writes that archive, {Leave}. {restore}"
             + "If this cluster replaces that one, stop that one for good, and then restart one member of this one with "
             + $"--archive-take-over={code}; with --config-file, put the line `archive-take-over: {code}` into that file instead. "

@@ -36,7 +36,8 @@ internal sealed class ProofRun(
 
     private string ScratchPath => Path.Combine(options.SnapDirectory, MemberLayout.ProofDatabase);
 
-    private string Elsewhere => $"or run `etcdutl archive verify {PosixShell.Quote(store.Url)}` on another machine and set --archive-proof-interval=0";
+    private string Elsewhere =>
+        ShellLine.Of($"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0");
 
     /// <summary>Returns without a result if the moment is unsuitable.</summary>
     public async Task RunAsync()

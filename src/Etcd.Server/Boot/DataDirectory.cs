@@ -96,11 +96,13 @@ internal static class DataDirectory
         if (files.FindAccessProblem(parent) is { } refused)
         {
             if (refused.IsClosedFolder)
-                throw new BootException($"cannot access data directory: {folder} cannot be reached: {refused.Reason}", $"let the server's user enter that folder: chmod o+x {PosixShell.Quote(refused.Path)}");
+                throw new BootException(
+                    $"cannot access data directory: {folder} cannot be reached: {refused.Reason}",
+                    ShellLine.Of($"let the server's user enter that folder: chmod o+x {refused.Path:path}"));
             throw new BootException(
                 $"cannot access data directory: {folder} does not exist and cannot be created: {refused.Reason}",
                 refused.Owner.Length > 0
-                    ? $"create it for the server's user: install -d -m 700 -o {refused.User} {PosixShell.Quote(folder)}"
+                    ? ShellLine.Of($"create it for the server's user: install -d -m 700 -o {refused.User} {folder:path}")
                     : $"choose another with {FolderFlag(folder, options)}");
         }
     }
@@ -182,8 +184,8 @@ internal static class DataDirectory
     {
         string root = problem.Path.StartsWith(options.DataDirectory, StringComparison.Ordinal) ? options.DataDirectory : options.LogDirectory;
         string fix = problem.Owner.Length == 0 ? "mount it for writing, or restore the data to another disk"
-            : problem.Owner == problem.User ? $"chmod -R u+rwX {PosixShell.Quote(root)}"
-            : $"chown -R {problem.User} {PosixShell.Quote(root)}";
+            : problem.Owner == problem.User ? ShellLine.Of($"chmod -R u+rwX {root:path}")
+            : ShellLine.Of($"chown -R {problem.User} {root:path}");
         return new BootException($"cannot access data directory: {problem.Reason}", fix);
     }
 

@@ -55,14 +55,14 @@ public static class Replacement
         options.Advice.AddAgain(options, [.. members.Where(member => member.Id != memberId)]);
 
     internal static string Restore(MemberOptions options) =>
-        $"restore this member from a backup (etcdutl restore {PosixShell.Quote(options.Archive.Store?.Url ?? "FILE")})";
+        ShellLine.Of($"restore this member from a backup (etcdutl restore {options.Archive.Store?.Url ?? "FILE"})");
 
     /// <summary>The start of a command line for these members.</summary>
     internal static string Etcdctl(MemberOptions options, StoredMember[] others)
     {
         string[] endpoints = [.. others.SelectMany(static member => member.ClientUrls)];
         bool isSecure = endpoints.Any(static url => url.StartsWith("https", StringComparison.Ordinal));
-        string flags = endpoints.Length == 0 ? "" : $" --endpoints={string.Join(',', endpoints)}";
+        string flags = endpoints.Length == 0 ? "" : ShellLine.Of($" --endpoints={string.Join(',', endpoints)}");
         return $"etcdctl{flags}{(isSecure && options.ClientToolFlags.Length > 0 ? " " + options.ClientToolFlags : "")}";
     }
 }

@@ -45,7 +45,7 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
         return new BootException(
             $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; "
             + "it would undo the restore",
-            $"move the old log away (mkdir {PosixShell.Quote(aside)} && mv {PosixShell.Quote(folder)}/*.wal {PosixShell.Quote(aside)}) "
+            ShellLine.Of($"move the old log away (mkdir {aside:path} && mv {folder:path}/*.wal {aside:path}) ")
             + $"and start again; {then}");
     }
 

@@ -108,7 +108,7 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         {
             return found.Members.Any(member => member.Id == assigned) ? assigned : throw new BootException(
                 $"member {assigned:x} is not part of the running cluster",
-                $"it has been removed; get a new token for `etcd join`: etcdctl member invite {PosixShell.Quote(options.Name)}");
+                ShellLine.Of($"it has been removed; get a new token for `etcd join`: etcdctl member invite {options.Name:operand}"));
         }
         const string Fix = "list all members of the running cluster, and this one, in --initial-cluster with the peer URLs that `etcdctl member list` shows";
         string members = string.Join(' ', found.Members.Select(static member => $"{member.Id:x}=[{string.Join(' ', member.PeerUrls)}]"));

@@ -51,7 +51,7 @@ internal static class StartRejection
         return new BootException(
             HasNoLog(options),
             $"its log is in {usual}: start without --wal-dir, or move it "
-                + $"(mkdir -p {PosixShell.Quote(wanted)} && mv {PosixShell.Quote(usual)}/*.wal {PosixShell.Quote(wanted)})");
+                + ShellLine.Of($"(mkdir -p {wanted:path} && mv {usual:path}/*.wal {wanted:path})"));
     }
 
     private static string HasNoLog(MemberOptions options) =>

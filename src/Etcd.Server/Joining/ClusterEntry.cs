@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Applying;
@@ -67,11 +68,12 @@ internal sealed class ClusterEntry(
         if (Self is not { } self || options.PeerUrls is [] or [ForcedCluster.DefaultPeerUrl]
             || self.PeerUrls.Intersect(options.PeerUrls).Any())
             return;
-        string update = $"member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}";
+        string update = ShellLine.Of(
+            $"{Replacement.Etcdctl(options, [self]):ready} member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}");
         log.Warn(
             "the cluster lists this member under other peer URLs than --initial-advertise-peer-urls; other members use the listed ones",
             ("listed-peer-urls", self.PeerUrls),
             ("initial-advertise-peer-urls", options.PeerUrls),
-            ("cure", $"if the flag is right: {Replacement.Etcdctl(options, [self])} {update}"));
+            ("cure", $"if the flag is right: {update}"));
     }
 }

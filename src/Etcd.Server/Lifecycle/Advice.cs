@@ -22,7 +22,8 @@ public class Advice
 
     /// <summary>How to replace a member of which only the name is known.</summary>
     public virtual string ReplaceByName(MemberOptions options) =>
-        $"run `etcdctl member replace {PosixShell.Quote(options.Name)}` on another member, {MoveAway(options)}, and follow what that command prints";
+        ShellLine.Of($"run `etcdctl member replace {options.Name:operand}` on another member, ")
+        + $"{MoveAway(options)}, and follow what that command prints";
 
     /// <summary>How a member returns after its cluster has removed it.</summary>
     public virtual string AddAgain(MemberOptions options, StoredMember[] others) =>
@@ -35,7 +36,7 @@ public class Advice
         + "stop it and run `etcdutl recover --copy` with its settings; leave --copy out if all members have moved for good";
 
     /// <summary>How to get rid of a file or folder in the data directory.</summary>
-    public virtual string Delete(MemberOptions options, string path) => $"rm -r {PosixShell.Quote(path)}";
+    public virtual string Delete(MemberOptions options, string path) => ShellLine.Of($"rm -r {path:path}");
 
     /// <summary>Words the steps on the member's machine.</summary>
     public virtual Deployment Deployment => Deployment.Current;
@@ -62,17 +63,19 @@ public class Advice
 
     private static IEnumerable<string> StepsToAdd(MemberOptions options, StoredMember[] others, bool hasData)
     {
-        yield return $"{Replacement.Etcdctl(options, others)} member add {options.Name} --peer-urls={string.Join(',', options.PeerUrls)}";
+        string member = ShellLine.Operand(options.Name, $"--peer-urls={string.Join(',', options.PeerUrls)}");
+        yield return ShellLine.Of($"{Replacement.Etcdctl(options, others):ready} member add {member:ready}");
         if (hasData)
         {
             yield return string.Join(" && ", new[] { options.MemberDirectory, Path.TrimEndingDirectorySeparator(options.WalDirectory) }
                 .Where(static folder => folder.Length > 0)
-        .Select(static folder => $"mv {PosixShell.Quote(folder)} {PosixShell.Quote(folder + MemberLayout.ReplacedSuffix)}"));
+                .Select(static folder => ShellLine.Of($"mv {folder:path} {folder + MemberLayout.ReplacedSuffix:path}")));
         }
         IEnumerable<string> cluster = others
             .SelectMany(static other => other.PeerUrls.Select(url => $"{(other.Name.Length > 0 ? other.Name : $"{other.Id:x}")}={url}"))
             .Concat(options.PeerUrls.Select(url => $"{options.Name}={url}"));
-        yield return $"start this server with --initial-cluster-state=existing --initial-cluster={string.Join(',', cluster)}";
+        yield return "start this server with --initial-cluster-state=existing "
+            + ShellLine.Of($"--initial-cluster={string.Join(',', cluster)}");
     }
 
     private static string Number(IEnumerable<string> steps) => string.Join("; ", steps.Select(static (step, i) => $"{i + 1}. {step}"));

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -97,7 +98,8 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
                 $"{separate}. If this is the only data of that member, {SetMovedFrom(seenAt)}")
             : new(
                 $"this data was copied or moved: {member} is listed at {listed[0]}, not at {own}",
-                $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
+                "if only this member has moved, "
+                    + ShellLine.Of($"run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; ")
                     + $"if they lack a quorum and the old machine never starts again, {SetMovedFrom(listed[0])}. Otherwise, {separate}");
     }
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
@@ -15,7 +16,7 @@ internal sealed class PendingMove(MemberRun run, PeerQuestions peers, TimeProvid
 
     public void Start(Logger log)
     {
-        string update = $"etcdctl member update {run.Member.MemberId:x} --peer-urls={string.Join(',', run.Options.PeerUrls)}";
+        string update = ShellLine.Of($"etcdctl member update {run.Member.MemberId:x} --peer-urls={string.Join(',', run.Options.PeerUrls)}");
         log.Warn(
             "this member has moved, and changes its peer URL in the cluster once it reaches the leader",
             ("fix", $"if the leader has moved too, run against a member that serves: {update}"));

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 using Google.Protobuf;
 
@@ -7,7 +8,8 @@ namespace Etcd.Store.Auth;
 /// <param name="kind">The command of etcdctl: user or role.</param>
 public sealed class AmbiguousNameException(string kind, ByteString name) : FixableException(
     $"the {kind} {ShellWord(name)} differs from another {kind} only in bytes that are not UTF-8",
-    $"start Go's etcd again, add that {kind} with a name in UTF-8, and run with Go's client: etcdctl {kind} delete {ShellWord(name)}")
+    $"start Go's etcd again, add that {kind} with a name in UTF-8, and run with Go's client: "
+        + ShellLine.Of($"etcdctl {kind} delete {ShellWord(name):ready}"))
 {
     private static string ShellWord(ByteString name) => $"$'{string.Concat(name.Select(Escape))}'";
 

@@ -1,5 +1,5 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
-using Etcd.Pki.Text;
 using Etcd.Tls.Explaining;
 
 namespace Etcd.Tls;
@@ -37,13 +37,13 @@ public static class CallerHealth
     private static string FixOf(Caller caller, Func<string, bool> isClient, string readLog)
     {
         // That log line has the certificate, the flag and the fix.
-        string logLine = $"{readLog} | grep 'rejected connection' | grep -F {ShellWord.Quote(caller.Address)}";
+        string logLine = ShellLine.Of($"{readLog:ready} | grep 'rejected connection' | grep -F {caller.Address}");
         return caller switch
         {
             { Detail: nameof(TlsRule.RemoteAlert) } => $"give them the present CA file and restart them; for other causes: {logLine}",
             // The name is only a claim. That is safe, because the operator takes the new files to the real client.
             { Detail: nameof(TlsRule.Expired) or nameof(TlsRule.UnknownAuthority) } when isClient(caller.Name) =>
-                $"etcdctl client add {ShellWord.Quote(caller.Name)}",
+                ShellLine.Of($"etcdctl client add {caller.Name:operand}"),
             _ => logLine,
         };
     }

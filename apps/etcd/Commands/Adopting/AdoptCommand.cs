@@ -17,7 +17,6 @@ using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Server.Boot;
 using Etcd.Settings;
-using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.App.Commands.Adopting;
 
@@ -99,7 +98,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         WriteFolder(layout, authority, old, cluster, endpoints);
         string next = member.Add(settings, layout.Root);
         member.Report(run, isChanged: true, isManaged: !member.IsPod, next);
-        output.WriteLine($"\n{next}\nAct as root in this shell:\n  . {Quote(endpoints.SettingsFile)}");
+        output.WriteLine($"\n{next}\nAct as root in this shell:\n  {ShellLine.Of($". {endpoints.SettingsFile}")}");
         if (cluster.Others.Count > 0)
             output.WriteLine("Before you adopt the next member:\n  etcdctl member ok-to-stop NAME");
     }

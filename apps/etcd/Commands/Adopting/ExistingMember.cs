@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
@@ -87,14 +88,15 @@ internal sealed class ExistingMember
         if (DropIn is not null)
         {
             IEnumerable<string> variables = _file is not null ? []
-                : settings.Select(static each => $"Environment=\"{FlagTable.Find(each.Key)!.Variable}={each.Value}\"\n");
-            string text = $"[Service]\nReadWritePaths=\"-{folder}\"\n{string.Concat(variables)}";
-            PublicFile.Write(DropIn, text.Replace("%", "%%", StringComparison.Ordinal));
+                : settings.Select(static each =>
+                    $"Environment={SettingsValue.ForUnit($"{FlagTable.Find(each.Key)!.Variable}={each.Value}")}\n");
+            string text = $"[Service]\nReadWritePaths={SettingsValue.ForUnit("-" + folder)}\n{string.Concat(variables)}";
+            PublicFile.Write(DropIn, text);
         }
         _file?.Save();
         return !IsPod ? Restart
             : $"Add to the command in {SettingsPath}, which restarts the member, and again after each `kubeadm upgrade`:"
-                + string.Concat(settings.Select(static each => $"\n    - --{each.Key}={each.Value}"));
+                + string.Concat(settings.Select(static each => $"\n    - {SettingsValue.ForYamlItem($"--{each.Key}={each.Value}")}"));
     }
 
     /// <inheritdoc cref="Add"/>

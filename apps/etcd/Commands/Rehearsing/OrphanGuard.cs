@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.App.Commands.Rehearsing;
@@ -19,7 +20,7 @@ internal sealed class OrphanGuard(Process child) : IDisposable
 
     private static Process? StartShell(int childId)
     {
-        ProcessStartInfo start = Programs.Prepare(Shell, "-c", $"read -r _; kill -KILL {childId}");
+        ProcessStartInfo start = Programs.Prepare(Shell, "-c", ShellLine.Of($"read -r _; kill -KILL {childId}"));
         start.RedirectStandardInput = true;
         return Process.Start(start);
     }

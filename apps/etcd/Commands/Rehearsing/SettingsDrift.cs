@@ -33,7 +33,7 @@ internal static class SettingsDrift
             {
                 yield return new BootException(
                     $"{unit.Name} ignores {path}, but the unit of our package reads it, which would change {string.Join(", ", names)}",
-                    $"unless you want those settings: mv {PosixShell.Quote(path)} {PosixShell.Quote(path)}.unused");
+                    ShellLine.Of($"unless you want those settings: mv {path:path} {path:path}.unused"));
             }
         }
     }

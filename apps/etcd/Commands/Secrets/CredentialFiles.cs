@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 using Etcd.Settings;
@@ -44,7 +45,7 @@ internal static class CredentialFiles
             string path = $"{PackagedService.DropIns}/{(credential.Name == KeyName ? "key" : credential.Name)}.conf";
             // The operator may have a drop-in of that name.
             string text = (File.Exists(path) ? EnvironmentFile.ReadText(path) + "\n" : "")
-                + $"[Service]\nLoadCredentialEncrypted={credential.Name}:{credential.Path}\n";
+                + $"[Service]\nLoadCredentialEncrypted={SettingsValue.ForUnitLine($"{credential.Name}:{credential.Path}")}\n";
             PublicFile.Write(path, text);
         }
         return copy;

@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Encryption.Sources.Files;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Health;
@@ -63,7 +64,7 @@ internal sealed class SecretChange(bool? usesTpm)
         if (name == CredentialFiles.KeyName || sources.Select(CredentialIn).Contains(name))
             SetKey(name, ParseKeys(secret, origin), sources, place);
         else if (place == KeyPlace.Last)
-            throw new BootException($"{name} is not this member's encryption key", $"use `etcd secret set {name}`");
+            throw new BootException($"{name} is not this member's encryption key", ShellLine.Of($"use `etcd secret set {name}`"));
         else
             SetOther(name, secret);
     }

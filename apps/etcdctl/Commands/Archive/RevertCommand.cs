@@ -6,7 +6,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
-using Etcd.Pki.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Restoring;
@@ -253,12 +253,12 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             {
                 { Kind: FlagKind.Bool, Value: "true" } => $"--{flag.Name}",
                 // Without its password, which is asked for.
-                { Name: "user" } => $"--user={ShellWord.Quote(flag.Value.Split(':')[0])}",
-                { Kind: FlagKind.List } => $"--{flag.Name}={ShellWord.Quote(string.Join(',', flag.Values))}",
-                _ => $"--{flag.Name}={ShellWord.Quote(flag.Value)}",
+                { Name: "user" } => ShellLine.Of($"--user={flag.Value.Split(':')[0]}"),
+                { Kind: FlagKind.List } => ShellLine.Of($"--{flag.Name}={string.Join(',', flag.Values)}"),
+                _ => ShellLine.Of($"--{flag.Name}={flag.Value}"),
             });
-        return $"etcdctl archive revert {ShellWord.Quote(archive.Store.Url)} {string.Join(' ', flags)} "
-            + $"--timeline={plan.Timeline.Name.Number} --rev={revision} --{Since}={seen} --{Yes}";
+        return ShellLine.Of($"etcdctl archive revert {archive.Store.Url} {flags:ready} "
+            + $"--timeline={plan.Timeline.Name.Number} --rev={revision} --{Since}={seen} --{Yes}");
     }
 
     private bool EnvironmentSets(Flag flag) => invocation.Command.GlobalFlags().Find(flag.Name) is not null

@@ -3,7 +3,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Cli.Text;
 using Etcd.Foundation;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Archiving;
 using Etcd.Restoring;
 
@@ -78,7 +77,7 @@ internal sealed class StatusReport
             Line("bases", $"{_status.Bases}, the last of {Time(_status.LastBaseTime)}");
         }
         if (_status.Timeline > 1)
-            Line("earlier", $"for the moments of earlier timelines, run: etcdutl archive list {ShellWord.Quote(_status.Url)}");
+            Line("earlier", ShellLine.Of($"for the moments of earlier timelines, run: etcdutl archive list {_status.Url}"));
         Line("lag", Duration(_status.LagMs));
         Line("proof", ProofText());
         if (RestoreSeconds is { } seconds)

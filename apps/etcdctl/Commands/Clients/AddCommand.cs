@@ -2,11 +2,11 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
@@ -127,7 +127,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
         if (roles is null or [] && !Keys.Any() && Roles.Count == 0 && !IsProxy)
-            throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
+            throw Invocation.BadArguments(ShellLine.Of($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/"));
         await CheckRolesAsync();
         if (IsReadOnly)
             await RequireNoWritesAsync([.. (roles ?? []).Union(Roles)], makesFiles: !File.Exists(folder.KeyFile));
@@ -216,11 +216,11 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         }
         if (writable.Count == 0 || (!makesFiles && !writable.Any(had => Keys.Any(keys => Overlap(had, keys)))))
             return;
-        string prefixes = string.Concat(Prefixes.Select(static prefix => $" --prefix {ShellWord.Quote(prefix)}"));
+        string prefixes = string.Concat(Prefixes.Select(static prefix => ShellLine.Of($" --prefix {prefix}")));
         throw new ExitException(
             ExitCode.Error,
             $"{name} may write, and so would these files; nothing was changed. For a client that only reads, run: "
-            + $"etcdctl client add {name}-reader{prefixes} --read-only");
+            + ShellLine.Of($"etcdctl client add {name}-reader{prefixes:ready} --read-only"));
 
         static bool Overlap(KeyRange one, KeyRange other) => EndsAfter(one, other.Key.Span) && EndsAfter(other, one.Key.Span);
 
@@ -252,11 +252,11 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private void Report(string? rights, bool existed, DateTimeOffset end, bool hasKey, string[] endpoints)
     {
-        string use = $". {ShellWord.Quote(folder.InstalledSettings)}";
+        string use = ShellLine.Of($". {folder.InstalledSettings}");
         string start = !IsProxy ? $"To act as {name}:\n  {use}" : "To start the proxy, with flags for its own address and TLS:\n"
-            + $"  etcd grpc-proxy start --endpoints {ShellWord.Quote(string.Join(',', endpoints))} "
-            + $"--cacert {ShellWord.Quote(folder.InstalledTrust)} --cert {ShellWord.Quote(folder.InstalledCertificate)} "
-            + $"--key {ShellWord.Quote(folder.InstalledKey)}";
+            + ShellLine.Of($"  etcd grpc-proxy start --endpoints {string.Join(',', endpoints)} "
+            + $"--cacert {folder.InstalledTrust} --cert {folder.InstalledCertificate} "
+            + $"--key {folder.InstalledKey}");
         invocation.Terminal.Out.Write(
             $"Client {name} {(existed ? "has a new certificate" : "added")}: {(IsProxy ? "a proxy, whose clients log in" : rights)}\n"
             + $"The certificate is valid until {end:u}.\n"

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
@@ -102,11 +103,12 @@ internal sealed class ClientFolder(string folder, string installed)
     }
 
     /// <exception cref="PkiException">The file cannot be written.</exception>
-    public void WriteSettings(IEnumerable<string> endpoints) => ManagedFiles.Real.WritePublic(Path.Combine(folder, Settings), $"""
-        export ETCDCTL_ENDPOINTS={ShellWord.Quote(string.Join(',', endpoints))}
-        export ETCDCTL_CACERT={ShellWord.Quote(InstalledTrust)}
-        export ETCDCTL_CERT={ShellWord.Quote(InstalledCertificate)}
-        export ETCDCTL_KEY={ShellWord.Quote(InstalledKey)}
+    public void WriteSettings(IEnumerable<string> endpoints) => ManagedFiles.Real.WritePublic(
+        Path.Combine(folder, Settings), ShellLine.Of($"""
+        export ETCDCTL_ENDPOINTS={string.Join(',', endpoints)}
+        export ETCDCTL_CACERT={InstalledTrust}
+        export ETCDCTL_CERT={InstalledCertificate}
+        export ETCDCTL_KEY={InstalledKey}
 
-        """);
+        """));
 }

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Pki.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Certificates;
 
 namespace Etcdctl.Commands.Clients;
@@ -16,7 +16,7 @@ internal static class KeyText
 
     public static string Describe(ClientKey key) => key.IsRevoked ? "revoked" : $"issued by {IssuersOf(key)}; {UseOf(key)}";
 
-    public static string RevokeCommand(ClientKey key) => $"etcdctl client revoke {ShellWord.Quote(key.Client)} {ShellWord.Quote(key.Key)}";
+    public static string RevokeCommand(ClientKey key) => ShellLine.Of($"etcdctl client revoke {key.Client} {key.Key}");
 
     public static void Write(JsonResult json, ClientKey key) => json.Member("client", key.Client).Member("key", key.Key)
         .Member("revoked", key.IsRevoked).Member("connected", key.IsConnected).Member("lastUsed", TimeOf(key.LastUsed))

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Pki.Text;
+using Etcd.Foundation;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Commands.Clients;
@@ -37,5 +37,5 @@ internal sealed record KubernetesClient(string Prefix)
         + Line("keyfile", folder.InstalledKey) + Line("servers", string.Join(',', endpoints))
         + (Prefix == DefaultPrefix ? "" : Line("prefix", Prefix));
 
-    private static string Line(string flag, string value) => $"  --etcd-{flag}={ShellWord.Quote(value)}\n";
+    private static string Line(string flag, string value) => ShellLine.Of($"  --etcd-{flag}={value}\n");
 }

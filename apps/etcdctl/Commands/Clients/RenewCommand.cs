@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
@@ -69,7 +69,7 @@ internal static class RenewCommand
         Holder holder = Holder.Of(own);
         string fix = holder.MemberId != 0
             ? $"start member {holder.MemberId:x}, which renews it"
-            : $"as root, run: etcdctl client add {ShellWord.Quote(holder.Name)} --out {ShellWord.Quote(folder)}"
+            : ShellLine.Of($"as root, run: etcdctl client add {holder.Name} --out {folder}")
                 + (holder.IsProxy ? " --proxy" : "");
         throw new ExitException(ExitCode.Error, $"the certificate expired at {own.End():u} and cannot be renewed; {fix}");
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
 
@@ -40,12 +41,13 @@ internal static class ConsoleCommand
 
         var access = new PageAccess(listener.Port, next => Tell(invocation, next, $"A tab has opened. For another one:\n  {next}"));
         string user = visit.User.Length > 0 ? $", as {TerminalText.Printable(visit.User)}" : "";
+        string tunnel = $"127.0.0.1:{listener.Port}:127.0.0.1:{listener.Port}";
         Tell(invocation, access.Address, $"""
             The console of {visit.Link.Endpoint}{user}. Ctrl-C ends it.
             Paste this address into a browser; it works once:
               {access.Address}
             For a browser on another machine, first run there:
-              ssh -N -o ExitOnForwardFailure=yes -L 127.0.0.1:{listener.Port}:127.0.0.1:{listener.Port} {Dns.GetHostName()}
+              {ShellLine.Of($"ssh -N -o ExitOnForwardFailure=yes -L {tunnel} {Dns.GetHostName()}")}
             """);
         using var browser = new BrowserStart(terminal);
         if (invocation.Flags.IsOn("open"))

@@ -1,6 +1,6 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Text;
 using Etcd.Protocol.Security;
 using static Etcd.Doctor.Security.Observation;
 
@@ -44,7 +44,7 @@ internal static class DataRules
         .Any(static check => check.Value is 0 && check.Label("check") == "audit-lost-lines");
 
     private static Fix AddAuditLog(ProcessFacts process) => Fixes.Set(
-        process, [new("audit-log-path", "/var/log/etcd/audit.log")], $"install -d -m 700 -o {ShellWord.Quote(process.User)} /var/log/etcd");
+        process, [new("audit-log-path", "/var/log/etcd/audit.log")], ShellLine.Of($"install -d -m 700 -o {process.User} /var/log/etcd"));
 
     private static IReadOnlyList<Observation> IsEncrypted(Inspection cluster)
     {
@@ -71,10 +71,12 @@ internal static class DataRules
         if (owner?.Report!.Encryption.KeySource is [_, ..] and not "file")
             return new Fix($"give it the --encryption-key of {owner.Member.Title}, and access to that key") { Restarts = true };
         bool isAlone = cluster.Facts.Members.Count == 1;
-        string[] make = isAlone ? [Fixes.MakeFolder, $"{{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}"] : [];
+        string[] make = isAlone
+            ? [Fixes.MakeFolder, ShellLine.Of($"{{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}")]
+            : [];
         Fix fix = Fixes.Set(
             process, [new("encryption-key", $"file:{KeyFile}")],
-            [.. make, $"chown {ShellWord.Quote(process.User)} {KeyFile}", $"chmod 600 {KeyFile}"]);
+            [.. make, ShellLine.Of($"chown {process.User} {KeyFile}"), ShellLine.Of($"chmod 600 {KeyFile}")]);
         string first = isAlone ? ""
             : owner is not null ? $"copy the key of {owner.Member.Title} to {KeyFile} on this member's machine; "
             : $"copy one key (head -c 32 /dev/urandom) to {KeyFile} on every machine; ";
@@ -103,7 +105,7 @@ internal static class DataRules
 
     private static Fix AddRecoveryKey(Inspection cluster, ProcessFacts process)
     {
-        Fix fix = Fixes.Set(process, [new("encryption-recovery-key", $"file:{RecoveryFile}")], $"chmod 644 {RecoveryFile}");
+        Fix fix = Fixes.Set(process, [new("encryption-recovery-key", $"file:{RecoveryFile}")], ShellLine.Of($"chmod 644 {RecoveryFile}"));
         if (cluster.Facts.Members.FirstOrDefault(static one => one.Report?.Encryption is { HasRecoveryKey: true }) is { } owner)
             return fix with { Advice = $"copy the public recovery key of {owner.Member.Title} to {RecoveryFile}, and {fix.Advice}" };
         const string Make = "openssl genrsa -out recovery.pem 4096 && openssl pkey -in recovery.pem -pubout -out recovery-public.pem";

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using static Etcd.Doctor.Security.Observation;
 
 namespace Etcd.Doctor.Security.Rules;
@@ -28,7 +29,7 @@ internal static class ElsewhereRules
             ApiServer, $"grep -E -e '--etcd-(certfile|keyfile|cafile)' {Manifests}/kube-apiserver.yaml"),
         Unseen(
             "apiserver-encryption", "The API server encrypts secrets before it stores them", ["CIS 1.2.27", "CIS 1.2.28", "V-274882"],
-            ApiServer, $"grep -e --encryption-provider-config {Manifests}/kube-apiserver.yaml"),
+            ApiServer, ShellLine.Of($"grep -e --encryption-provider-config {Manifests}/kube-apiserver.yaml")),
     ];
 
     private static Rule Unseen(string id, string title, string[] references, string why, string? look = null) =>

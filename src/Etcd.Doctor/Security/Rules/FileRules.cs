@@ -1,4 +1,4 @@
-using Etcd.Pki.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Security;
 using static Etcd.Doctor.Security.Observation;
 using Kind = Etcd.Protocol.Security.FileFacts.Types.Kind;
@@ -42,7 +42,8 @@ internal static class FileRules
 
     private static Observation DirectoryIsPrivate(FileFacts[] files, SecurityFactsResponse report) =>
         Above(Mode700, files) is [_, ..] open
-            ? Failed(Modes(open), Fixes.Local("close it to other users", [.. Own(open, report), $"chmod 700 {Fixes.Paths(open)}"]))
+            ? Failed(Modes(open), Fixes.Local("close it to other users", [.. Own(open, report),
+                ShellLine.Of($"chmod 700 {Fixes.Paths(open):path}")]))
             : Passed(Modes(files));
 
     private static Observation DataFilesAreSafe(FileFacts[] files, SecurityFactsResponse report) =>
@@ -52,14 +53,14 @@ internal static class FileRules
 
     private static Observation CertificatesAreSafe(FileFacts[] files, SecurityFactsResponse _) =>
         Above(Mode644, files) is [_, ..] open
-            ? Failed(Modes(open), Fixes.Local("remove the rights", [$"chmod a-x,go-w {Fixes.Paths(open)}"]))
+            ? Failed(Modes(open), Fixes.Local("remove the rights", [ShellLine.Of($"chmod a-x,go-w {Fixes.Paths(open):path}")]))
             : Passed(Modes(files));
 
     private static Observation KeysArePrivate(FileFacts[] files, SecurityFactsResponse report) =>
         Above(Mode600, files.Where(static file => !file.Path.StartsWith(Credentials, StringComparison.Ordinal))) is [_, ..] open
             ? Failed(Modes(open), Fixes.Local(
                 "close them to other users, and replace any key that they may have read",
-                [.. Own(open, report), $"chmod 600 {Fixes.Paths(open)}"]))
+                [.. Own(open, report), ShellLine.Of($"chmod 600 {Fixes.Paths(open):path}")]))
             : Passed(Modes(files));
 
     private static Observation BelongsToEtcd(FileFacts[] files, SecurityFactsResponse report)
@@ -74,18 +75,18 @@ internal static class FileRules
             ? "give it to etcd"
             : $"do this last, because the other fixes assume that the member runs as {report.Process.User}. Stop the member, "
                 + "run the command, give the user etcd its settings, keys, certificates and logs, and start it as that user";
-        string directories = Fixes.Paths(files.Where(static file => file.Kind == Kind.DataDirectory));
+        IEnumerable<string> directories = Fixes.Paths(files.Where(static file => file.Kind == Kind.DataDirectory));
         return Failed(Owners([named]), Fixes.Local(advice,
         [
             "{ getent passwd etcd >/dev/null || useradd --system --user-group etcd; }",
-            $"chown etcd:etcd {directories}",
-            $"chown -R etcd:etcd {Data(report)}{AuditFolder(files[0], report)}",
+            ShellLine.Of($"chown etcd:etcd {directories:path}"),
+            ShellLine.Of($"chown -R etcd:etcd {Data(report).Concat(AuditFolder(files[0], report)):path}"),
         ]));
     }
 
     /// <summary>It has the audit log's signing key and last checkpoint.</summary>
-    private static string AuditFolder(FileFacts dataDirectory, SecurityFactsResponse report) =>
-        report.Audit is null ? "" : " " + ShellWord.Quote(dataDirectory.Path.TrimEnd('/') + "/audit");
+    private static string[] AuditFolder(FileFacts dataDirectory, SecurityFactsResponse report) =>
+        report.Audit is null ? [] : [dataDirectory.Path.TrimEnd('/') + "/audit"];
 
     /// <summary>A member that is not root can read a key of mode 600 only if it owns it.</summary>
     private static Observation PkiHasRightOwner(FileFacts[] files, SecurityFactsResponse report)
@@ -101,8 +102,8 @@ internal static class FileRules
         // Another directory may be somebody's home.
         if (foreign.Any(static file => file.Kind == Kind.PkiDirectory && !file.Path.StartsWith("/etc/", StringComparison.Ordinal)))
             return Failed(Owners(foreign), new Fix("move them to a directory that belongs to root, such as /etc/etcd/ssl"));
-        string owner = needsRoot ? "root:root" : ShellWord.Quote(report.Process.User);
-        return Failed(Owners(foreign), Fixes.Local($"give them to {owner}", [$"chown {owner} {Fixes.Paths(foreign)}"]));
+        string owner = needsRoot ? "root:root" : report.Process.User;
+        return Failed(Owners(foreign), Fixes.Local($"give them to {owner}", [ShellLine.Of($"chown {owner} {Fixes.Paths(foreign):path}")]));
     }
 
     private static bool IsOfKubernetes(FileFacts file) => (file.Path + "/").StartsWith(KubernetesPki + "/", StringComparison.Ordinal);
@@ -110,13 +111,13 @@ internal static class FileRules
     /// <summary>A member that gets at a file through its group would be locked out by a stricter mode alone.</summary>
     private static string[] Own(FileFacts[] files, SecurityFactsResponse report) =>
         report.Process.User != "root" && files.Where(file => file.Owner != report.Process.User).ToArray() is [_, ..] foreign
-            ? [$"chown {ShellWord.Quote(report.Process.User)} {Fixes.Paths(foreign)}"]
+            ? [ShellLine.Of($"chown {report.Process.User} {Fixes.Paths(foreign):path}")]
             : [];
 
     /// <summary>What etcd has made: the data directory itself may hold other things.</summary>
-    private static string Data(SecurityFactsResponse report) =>
-        string.Join(' ', report.Files.Where(static file => file.Kind == Kind.DataDirectory)
-        .Select(static (directory, at) => ShellWord.Quote(at == 0 ? directory.Path.TrimEnd('/') + "/member" : directory.Path)));
+    private static IEnumerable<string> Data(SecurityFactsResponse report) =>
+        report.Files.Where(static file => file.Kind == Kind.DataDirectory)
+            .Select(static (directory, at) => at == 0 ? directory.Path.TrimEnd('/') + "/member" : directory.Path);
 
     private static FileFacts[] Above(uint mode, IEnumerable<FileFacts> files) => [.. files.Where(file => (file.Mode & ~mode) != 0)];
 

@@ -38,7 +38,6 @@ public sealed partial class TextTests
         ("src/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
         ("src/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),
         ("apps/etcd/Commands/PackagedService.cs", "add EnvironmentFile=", "a sentence"),
-        ("src/Etcd.Server/Tokens/JwtSettings.cs", "PosixShell.Quote", "quoted by hand"),
     ];
 
     [Fact]

@@ -30,7 +30,7 @@ internal static class MachineScript
         data={{data}}
         peer_url={{peerUrl}}
         units=$root/etc/systemd/system
-        fail() { echo "prepare.sh: $*" >&2; exit 1; }
+        fail() { printf 'prepare.sh: %s\n' "$*" >&2; exit 1; }
 
         {{(admitsUser ? AdmitUser : ""):ready}}
 
@@ -45,7 +45,7 @@ internal static class MachineScript
             0 | 1) grep -rqaF http://localhost:2380 "$root$data/member" ;;
             *) false ;;
           esac ||
-            fail "$data holds the data of another cluster. To start a new one: systemctl stop etcd && mv $data/member $data/member.old"
+            fail {{ShellLine.Of($"{data} holds the data of another cluster. To start a new one: {MoveAside(data):ready}")}}
           systemctl stop etcd
           unused=$(mktemp -d "$root$data/unused.XXXXXX")
           mv "$root$data/member" "$unused"
@@ -94,6 +94,8 @@ internal static class MachineScript
         : Print($"ReadWritePaths={SettingsValue.ForUnit(data)}");
 
     private static bool IsPlainInUnit(string path) => SettingsValue.ForUnit(path)[1..^1] == path;
+
+    private static string MoveAside(string data) => ShellLine.Of($"systemctl stop etcd && mv {data}/member {data}/member.old");
 
     private static string Print(string line) => ShellLine.Of($@"printf '%s\n' {line}");
 }

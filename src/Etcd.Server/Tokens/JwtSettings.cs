@@ -100,6 +100,8 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
         if (string.IsNullOrEmpty(path) || !Os.IsUnix || (File.GetUnixFileMode(path) & Others) == UnixFileMode.None)
             return;
-        log.Warn("the key that signs tokens can be read by other users of this machine", ("path", path), ("cure", $"chmod 0600 {PosixShell.Quote(path)}"));
+        log.Warn(
+            "the key that signs tokens can be read by other users of this machine", ("path", path),
+            ("cure", ShellLine.Of($"chmod 0600 {path:path}")));
     }
 }

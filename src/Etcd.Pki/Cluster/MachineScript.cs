@@ -84,16 +84,10 @@ internal static class MachineScript
 
         """);
 
-    // An ordinary path keeps the short form, because pki up compares the script with the one that it wrote before.
-    private static string PrintEnvironmentFile(string folder) => IsPlainInUnit(folder)
-        ? "echo \"EnvironmentFile=$folder/etcd.conf\""
-        : Print($"EnvironmentFile={SettingsValue.ForUnitLine(folder + "/etcd.conf")}");
+    private static string PrintEnvironmentFile(string folder) =>
+        Print($"EnvironmentFile={SettingsValue.ForUnitLine(folder + "/etcd.conf")}");
 
-    private static string PrintWritablePath(string data) => IsPlainInUnit(data)
-        ? "echo \"ReadWritePaths=\\\"$data\\\"\""
-        : Print($"ReadWritePaths={SettingsValue.ForUnit(data)}");
-
-    private static bool IsPlainInUnit(string path) => SettingsValue.ForUnit(path)[1..^1] == path;
+    private static string PrintWritablePath(string data) => Print($"ReadWritePaths={SettingsValue.ForUnit(data)}");
 
     private static string MoveAside(string data) => ShellLine.Of($"systemctl stop etcd && mv {data}/member {data}/member.old");
 

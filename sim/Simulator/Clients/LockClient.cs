@@ -15,6 +15,7 @@ internal sealed class LockClient(int number, World world)
     private static readonly ByteString s_name = KvCodec.Bytes("q");
 
     private readonly ApiClient _client = new(world, $"locker{number}");
+    private readonly ApiClient _observer = new(world, $"observer{number}") { Slowness = number % 2 * 6000 };
 
     public void Start() => _client.Start(async () =>
     {
@@ -49,10 +50,15 @@ internal sealed class LockClient(int number, World world)
         await CallAsync<LeaderResponse>("Election/Leader", question, static (response, owner) => owner.Equals(response.Kv));
         if (won is null)
             return;
-        _ = _client.CallAsync<LeaderResponse>("Election/Observe", question);
+        _observer.Start(() => _observer.CallAsync<LeaderResponse>("Election/Observe", question));
         await HoldAsync();
-        var proclamation = new ProclaimRequest { Leader = won.Leader, Value = KvCodec.Bytes($"leader {lease}") };
-        await CallAsync<ProclaimResponse>("Election/Proclaim", proclamation, (_, owner) => owner.Value == proclamation.Value);
+        // An observer that lags meets several values, and reads the large ones from the database.
+        for (int left = _client.Chance.Between(1, 6); left > 0; left--)
+        {
+            string value = $"leader {lease} {left}".PadRight(_client.Chance.Magnitude(1, 4000));
+            var proclamation = new ProclaimRequest { Leader = won.Leader, Value = KvCodec.Bytes(value) };
+            await CallAsync<ProclaimResponse>("Election/Proclaim", proclamation, (_, owner) => owner.Value == proclamation.Value);
+        }
         await _client.CallAsync<ResignResponse>("Election/Resign", new ResignRequest { Leader = won.Leader });
     }
 

@@ -57,6 +57,7 @@ public sealed partial class TextTests
     [InlineData(""" "run: chmod 600 " + path""", true)]
     [InlineData("""$"{sudo}chown etcd " + $"'{path}'" """, true)]
     [InlineData("""$"{Etcdctl(options)} member add {name}" """, true)]
+    [InlineData("""$"find {folder} -type f" """, true)]
     [InlineData("""$" --data-dir {path}" """, true)]
     [InlineData("""ShellLine.Of($"rm '{path}'")""", true)]
     [InlineData("""ShellLine.Of($"rm {path:raedy}")""", true)]
@@ -134,7 +135,8 @@ public sealed partial class TextTests
     /// a blank and a flag, or with two flags, is a part of a command.</summary>
     [GeneratedRegex(
         @"((?<![\w/.$-])((" + Programs + @") |etcd (?=init|join|check|secret|adopt|rehearse|grpc-proxy|gateway|--)"
-            + @"|(install|find|truncate|kill|tar|ss) (?=-))((?![,.;:] |[`)\n]| # ).)*|^ --?[a-z-]+[ =]|^--[a-z-]+=(?=. --))" + Raw,
+            + @"|(install|find|truncate|kill|tar|ss) (?=-)|^find (?!the ))"
+            + @"((?![,.;:] |[`)\n]| # ).)*|^ --?[a-z-]+[ =]|^--[a-z-]+=(?=. --))" + Raw,
         RegexOptions.ExplicitCapture)]
     private static partial Regex ValueInCommand();
 

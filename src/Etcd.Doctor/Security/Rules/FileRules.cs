@@ -48,7 +48,8 @@ internal static class FileRules
 
     private static Observation DataFilesAreSafe(FileFacts[] files, SecurityFactsResponse report) =>
         Above(Mode644, files) is [_, ..] open
-            ? Failed(Modes(open), Fixes.Local("remove the rights", [$"find {Data(report)} -type f -exec chmod a-x,go-w {{}} +"]))
+            ? Failed(Modes(open), Fixes.Local(
+                "remove the rights", [ShellLine.Of($"find {Data(report):path} -type f -exec chmod a-x,go-w {{}} +")]))
             : Passed($"their modes are {string.Join(", ", files.Select(Octal).Distinct(StringComparer.Ordinal))}");
 
     private static Observation CertificatesAreSafe(FileFacts[] files, SecurityFactsResponse _) =>

@@ -14,7 +14,7 @@ namespace Etcdctl.Tests.Commands;
 
 public sealed class ArchiveWaitTests
 {
-    [Fact]
+    [Fact, SystemTest]
     public async Task ChangeThatIsArchivedInABareMountPoint_IsNotConfirmed()
     {
         var status = new ArchiveStatusResponse { Url = "file:///share", AppliedIndex = 9, RestorableIndex = 9 };
@@ -23,6 +23,30 @@ public sealed class ArchiveWaitTests
         Assert.Equal("", await WarningsAsync(status));
         status.Problems.Add(new ArchiveFault { Message = "timeline 1 has vanished" });
         Assert.Matches("^Incomplete: .*timeline 1 has vanished.* would give the access back", await WarningsAsync(status));
+    }
+
+    [Fact]
+    public async Task Rotation_OutlastsAPassingProblem_AndWaitsForTheNewBase()
+    {
+        ArchiveStatusResponse done = new() { Header = new(), Url = "file:///a", AppliedIndex = 9, RestorableIndex = 9 }, early = new(done);
+        done.HasBaseWithPresentKeys = true;
+        ArchiveStatusResponse doubtful = new(done) { Problems = { new ArchiveFault { Message = "failed to run the archive's proof" } } };
+        var responses = new Queue<ArchiveStatusResponse>([early, early, early, doubtful, done]);
+        using var client = new EtcdClient(new ScriptedServer
+        {
+            OnUnary = (_, request) => request switch
+            {
+                AlarmRequest => new AlarmResponse(),
+                MemberListRequest => new MemberListResponse(),
+                _ => responses.Dequeue(),
+            },
+        });
+        using Invocation invocation = NewInvocation();
+
+        await new ArchiveWait(invocation, client) { NeedsNewBase = true }.RunAsync("would need the earlier keys");
+
+        Assert.Empty(responses);
+        Assert.False(invocation.Outcome is { Ending: not Ending.Done });
     }
 
     [Fact]
@@ -52,9 +76,16 @@ public sealed class ArchiveWaitTests
             Tool.RunAsync(new ToolInput("new\n"), [$"--endpoints={endpoint}", "--command-timeout=30s", .. command.Split(' ')]);
     }
 
+    private static Invocation NewInvocation()
+    {
+        var terminal = new Terminal(Stream.Null, new ByteWriter(Stream.Null), new ByteWriter(Stream.Null), new ToolInput().Environment);
+        return new Invocation(UserCommands.Create(), new FlagSet(), terminal, TestContext.Current.CancellationToken);
+    }
+
     private static async Task<string> WarningsAsync(ArchiveStatusResponse status, bool endsRights = false)
     {
         bool isDenied = false;
+        status.Header = new ResponseHeader();
         using var client = new EtcdClient(new ScriptedServer
         {
             OnUnary = (_, request) => request switch
@@ -65,8 +96,7 @@ public sealed class ArchiveWaitTests
                 _ => status,
             },
         });
-        var terminal = new Terminal(Stream.Null, new ByteWriter(Stream.Null), new ByteWriter(Stream.Null), new ToolInput().Environment);
-        using var invocation = new Invocation(UserCommands.Create(), new FlagSet(), terminal, TestContext.Current.CancellationToken);
+        using Invocation invocation = NewInvocation();
         await ArchiveWait.RevokeAsync(invocation, client, () => Task.FromResult(isDenied = endsRights));
         return invocation.Outcome is { Ending: not Ending.Done } outcome ? $"{outcome.Ending}: {outcome.Reasons.Single()}" : "";
     }

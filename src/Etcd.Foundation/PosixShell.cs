@@ -21,9 +21,12 @@ public static class PosixShell
         // A backslash before the closing quote would escape it, unless it is doubled.
         if (isForWindows && word.AsSpan().IndexOfAny("\"$`") < 0)
             return $"\"{word}{word[word.TrimEnd('\\').Length..]}\"";
-        // The command stays on one line, and sends nothing to the terminal. Every shell but dash knows this form.
+        // The command stays on one line, and sends nothing to the terminal. Only dash lacks the first form, and the second would drop a
+        // line break at its end.
+        if (word.Contains('\n'))
+            return $"$'{Escape(word, @"'\")}'";
         if (word.Any(IsInvisible))
-            return $"$'{string.Concat(word.Select(Escape))}'";
+            return $"\"$(printf -- '{Escape(word, @"'\%")}')\"";
         return $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
     }
 
@@ -31,7 +34,8 @@ public static class PosixShell
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
     // The quote is escaped too, so that dash finds the same end of the word, and runs nothing of it.
-    private static string Escape(char letter) => IsInvisible(letter) || letter is '\'' or '\\'
-        ? string.Concat(Encoding.UTF8.GetBytes([letter]).Select(static one => $"\\{Convert.ToString(one, 8).PadLeft(3, '0')}"))
-        : $"{letter}";
+    private static string Escape(string word, string special) => string.Concat(word.Select(letter =>
+        IsInvisible(letter) || special.Contains(letter, StringComparison.Ordinal)
+            ? string.Concat(Encoding.UTF8.GetBytes([letter]).Select(static one => $"\\{Convert.ToString(one, 8).PadLeft(3, '0')}"))
+            : $"{letter}"));
 }

@@ -27,6 +27,9 @@ public readonly struct ShellLine(int literalLength, int formattedCount)
     public static string Operand(string name, ShellLine flags) =>
         name.StartsWith('-') ? Of($"{Of(flags):ready} {name:operand}") : Of($"{name} {Of(flags):ready}");
 
+    /// <summary>For a line of a crontab, which ends at a percent sign without a backslash. A shell reads the result alike.</summary>
+    public static string ForCron(string word) => string.Join(@"\%", word.Split('%').Select(PosixShell.Quote));
+
     public void AppendLiteral(string code) => _text.Append(code);
 
     public void AppendFormatted(string word, string? format = null) => _text.Append(format switch

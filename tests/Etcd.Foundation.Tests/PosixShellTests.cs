@@ -28,10 +28,24 @@ public sealed class PosixShellTests
 
     [Theory]
     [InlineData("a\nb", @"$'a\012b'")]
-    [InlineData("\e[8m'; id #\\", @"$'\033[8m\047; id #\134'")]
-    [InlineData("\u202eä1", @"$'\342\200\256ä1'")]
+    [InlineData("\e[8m'; id #\\\n", @"$'\033[8m\047; id #\134\012'")]
+    [InlineData("\u202eä1", @"""$(printf -- '\342\200\256ä1')""")]
     public void Quote_InvisibleCharacters_StayOnOneLine(string word, string quoted) =>
         Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: false));
+
+    [Theory, SystemTest]
+    [InlineData("/a\tb")]
+    [InlineData("-\u200c1 %s $(id) `id` '\"\\n")]
+    [InlineData("%/100% it's%")]
+    public void Word_InAShellAndInACrontab_MeansTheSameToSh(string word)
+    {
+        string cron = ShellLine.ForCron(word);
+
+        Assert.DoesNotMatch(@"(?<!\\)%", cron);
+        Assert.All(
+            (string[])[PosixShell.Quote(word), cron, cron.Replace(@"\%", "%", StringComparison.Ordinal)],
+            quoted => Assert.Equal(word, RealTool.Run("/bin/sh", ["-c", $"printf %s {quoted}"]).Succeeded().Output));
+    }
 
     [Theory, MemberData(nameof(WindowsWords))]
     public void Quote_ForWindows_PrefersDoubleQuotes(string word, string quoted) =>

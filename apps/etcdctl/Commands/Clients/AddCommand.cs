@@ -261,6 +261,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             $"Client {name} {(existed ? "has a new certificate" : "added")}: {(IsProxy ? "a proxy, whose clients log in" : rights)}\n"
             + $"The certificate is valid until {end:u}.\n"
             + (hasKey ? "" : $"Put the key of the CSR at {folder.InstalledKey}.\n")
-            + $"{start}\nTo renew the certificate, daily from cron:\n  {use} && etcdctl client renew\n");
+            + $"{start}\nTo renew the certificate, daily from cron:\n"
+            + $"  . {ShellLine.ForCron(folder.InstalledSettings)} && etcdctl client renew\n");
     }
 }

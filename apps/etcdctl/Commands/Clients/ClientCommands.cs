@@ -86,6 +86,13 @@ internal static class ClientCommands
         invocation.Terminal.Out.Write($"Client {KeyText.Name(name)} removed: its certificates are no longer accepted\n");
         var departure = new Departure(invocation, client, name, "", invocation.Terminal.Out);
         await departure.RunAsync(wasAdministrator);
+        // A departure has asked every member already.
+        if (!wasAdministrator && (await KeySurvey.TakeAsync(invocation, client)).Silent.ToArray() is [_, ..] silent)
+        {
+            invocation.End(CommandOutcome.Incomplete(
+                $"not every member has confirmed that it rejects the client: {string.Join("; ", silent)}. "
+                + "A member that is cut off serves serializable reads to it until it has caught up"));
+        }
         await new ArchiveWait(invocation, client).RunAsync("would bring the client back");
         invocation.Report(json => departure.WriteTo(json.Member("changed", true).Member("name", name)));
     }

@@ -11,12 +11,17 @@ namespace Etcdctl.Commands.Clients;
 /// <param name="Gaps">For each member that has not responded, its name and the reason.</param>
 internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<string> Gaps)
 {
+    private const string IsEarlier = "runs an earlier release, or Go's etcd";
+
     public bool HasResponse { get; private init; }
 
     /// <inheritdoc cref="KeysResponse.AcceptsUnlisted"/>
     public bool AcceptsUnlisted { get; private init; }
 
     public string GapText => string.Join("; ", Gaps);
+
+    /// <summary>The gaps without the members that have responded, but lack the call.</summary>
+    public IEnumerable<string> Silent => Gaps.Where(static gap => !gap.EndsWith(IsEarlier, StringComparison.Ordinal));
 
     /// <param name="client">Its endpoints may be the only way to one of the members.</param>
     public static async Task<KeySurvey> TakeAsync(Invocation invocation, EtcdClient client)
@@ -59,7 +64,7 @@ internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<st
         {
             return (null, failure.Code switch
             {
-                StatusCode.Unimplemented => "runs an earlier release, or Go's etcd",
+                StatusCode.Unimplemented => IsEarlier,
                 StatusCode.FailedPrecondition => "runs without --ca-dir",
                 _ => $"does not respond ({failure.Cause})",
             });

@@ -56,7 +56,11 @@ internal sealed class LegacyClients(bool areAdmitted, TimeProvider clock)
     {
         ForgetOld();
         return _rejected.Keys.GroupBy(static rejection => rejection.Problem, static rejection => rejection.Caller).Select(static callers =>
-            callers.Key with { Cause = "in the last 10 minutes: " + string.Join(", ", callers.Order(StringComparer.Ordinal)) });
+            callers.Key with
+            {
+                Cause = "in the last 10 minutes: " + string.Join(", ", callers.Order(StringComparer.Ordinal)),
+                NamesUsers = true,
+            });
     });
 
     /// <summary>Whether the caller is Go's client, ours, or the console. They log in when a call is rejected.</summary>

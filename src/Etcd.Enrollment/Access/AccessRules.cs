@@ -78,7 +78,7 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
         { MemberId: not 0 and var id } when !IsCurrent =>
             $"it names member {id:x}, which is not in this member's list of members: this member has not caught up yet",
         { MemberId: not 0 and var id } => $"it names member {id:x}, which is not in this member's list of members",
-        _ when IsCurrent => $"client \"{holder.Name}\" was removed; a client that is added again needs its new certificate",
-        _ => $"this member does not know client \"{holder.Name}\": it was removed, or the member has not caught up yet",
+        _ when IsCurrent => "its client was removed; a client that is added again needs its new certificate",
+        _ => "this member does not know its client: that was removed, or the member has not caught up yet",
     };
 }

@@ -181,7 +181,9 @@ public sealed class Gate : IDisposable
         await Task.Yield(); // The apply thread may be the caller, and closing runs a connection's own code.
         foreach (Connection connection in connections)
             connection.Close();
-        _log.Info("closed connections", ("name", credential.Holder.Name), ("count", connections.Count), ("reason", reason));
+        _log.Info(
+            "closed connections", new LogField("name", credential.Holder.Name) { NamesUsers = true }, ("count", connections.Count),
+            ("reason", reason));
     }
 
     private sealed class Issuers

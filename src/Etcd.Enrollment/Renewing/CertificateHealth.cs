@@ -95,6 +95,7 @@ internal static class CertificateHealth
         {
             yield return new HealthProblem(HealthLevel.Warning, "has clients that have not renewed their certificates in time")
             {
+                NamesUsers = true,
                 Cause = string.Join(
                     "; ", overdue.Select(static client => $"\"{client.Name}\" at {client.Address}: it ends at {client.NotAfter:u}")),
                 Fix = "with each one's settings, run etcdctl client renew; for one that has ended, etcdctl client add NAME",
@@ -107,6 +108,7 @@ internal static class CertificateHealth
             yield return new HealthProblem(
                 HealthLevel.Warning, "has clients without a key since a revocation or a rotation for stolen keys")
             {
+                NamesUsers = true,
                 Cause = string.Join(", ", keyless),
                 Fix = "for each one that you know, run etcdctl client add NAME; for the others, etcdctl client remove NAME",
             };
@@ -135,6 +137,7 @@ internal static class CertificateHealth
         {
             yield return new HealthProblem(HealthLevel.Warning, "has clients without a listed key, and knows them by their names alone")
             {
+                NamesUsers = true,
                 Cause = string.Join(", ", names.Order(StringComparer.Ordinal)),
                 Fix = "with each one's settings, run etcdctl client renew; for one that has no certificate, etcdctl client add NAME",
             };

@@ -45,6 +45,9 @@ public sealed record HealthProblem(HealthLevel Level, string Summary)
     /// <summary>What to do, for root and for the log. It advises to destroy something only on evidence.</summary>
     public required string Fix { get; init; }
 
+    /// <summary>The cause or the fix names users, which a sealed member keeps out of its log.</summary>
+    public bool NamesUsers { get; init; }
+
     /// <summary>The measured time, if the problem is that something is slow. Public, like the summary.</summary>
     public TimeSpan? Delay { get; init; }
 

@@ -9,7 +9,8 @@ internal sealed class HidingSink(ILogSink next, IReadOnlyCollection<string> fiel
 
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
-        LogField[] shown = [.. fields.ToArray().Select(each => fieldNames.Contains(each.Name) ? each with { Value = "(hidden)" } : each)];
+        LogField[] shown = [.. fields.ToArray()
+            .Select(each => each.NamesUsers || fieldNames.Contains(each.Name) ? each with { Value = "(hidden)" } : each)];
         next.Write(level, time, caller, message, shown);
     }
 }

@@ -7,6 +7,9 @@ namespace Etcd.Foundation.Logging;
 /// <param name="Value">A string, bool, integer, double, list of strings, <see cref="TimeSpan"/> (printed as Go prints a duration) or null.</param>
 public readonly record struct LogField(string Name, object? Value)
 {
+    /// <summary>The value may name users, so a logger that hides names leaves it out, whatever its key is.</summary>
+    public bool NamesUsers { get; init; }
+
     public static implicit operator LogField((string Name, object? Value) field) => new(field.Name, field.Value);
 
     /// <summary>An id as etcd prints ids: lower-case hex without padding.</summary>

@@ -10,7 +10,7 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
     /// <summary>The same sink and level under another <c>caller</c> (the room and type that speaks).</summary>
     public Logger For(string otherCaller) => new(sink, minimum, clock, otherCaller);
 
-    /// <summary>A logger that leaves out the values of these fields.</summary>
+    /// <summary>A logger that leaves out the values of these fields, and of those that name users.</summary>
     public Logger Hiding(IReadOnlyCollection<string> fieldNames) => new(new HidingSink(sink, fieldNames), minimum, clock, caller);
 
     public LogLoss Loss => sink.Loss;

@@ -36,8 +36,12 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
         (string Check, HealthProblem Problem)[] news = [.. found.Where(each => _hasLooked || each.Problem.Level != HealthLevel.Unknown)];
         HashSet<(string Check, string Summary)> present = [.. news.Select(static each => (each.Check, each.Problem.Summary))];
         foreach ((string check, HealthProblem problem) in news.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
+        {
             log.Warn(
-                $"health check failed: this member {problem.Summary}", ("check", check), ("cause", problem.Cause), ("fix", problem.Fix));
+                $"health check failed: this member {problem.Summary}", ("check", check),
+                new LogField("cause", problem.Cause) { NamesUsers = problem.NamesUsers },
+                new LogField("fix", problem.Fix) { NamesUsers = problem.NamesUsers });
+        }
         foreach ((string check, string summary) in _logged.Except(present))
             log.Info("a problem that a health check had found is gone", ("check", check), ("problem", summary));
         (_logged, _hasLooked) = (present, true);

@@ -22,6 +22,7 @@ public static class CallerHealth
             Cause = "in the last 10 minutes: " + string.Join(
                 ", ", same.Select(static caller => $"{(caller.Name.Length > 0 ? $"\"{caller.Name}\"" : "a caller")} at {caller.Address}")),
             Fix = FixOf(same.First(), isClient, readLog),
+            NamesUsers = side != TlsSide.Peer,
         });
 
     private static string Summarize(string rule, string port) => rule switch

@@ -52,7 +52,7 @@ internal sealed class HandshakeLog(Logger log, TimeProvider clock)
         fields.Add(new("rule", refusal.Rule.ToString()));
         if (refusal.Certificate is { } certificate)
         {
-            fields.Add(new("subject", subject));
+            fields.Add(new("subject", subject) { NamesUsers = true });
             fields.Add(new("issuer", SubjectName.FromDer(certificate.IssuerName).ToString()));
             fields.Add(new("serial", SerialNumbers.ToDecimal(certificate)));
             fields.Add(new("usages", KeyUsages.Describe(certificate)));

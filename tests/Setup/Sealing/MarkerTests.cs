@@ -26,6 +26,7 @@ public sealed class MarkerTests
         await MoveFromGoAsync(site);
         await AdoptAndSealAsync(site);
         await UseAsync(site);
+        await RemoveClientAsync(site);
         await JoinAndCrashAsync(site);
         await site.UntilAsync(As(Root, "archive status"), "status   healthy");
         await site.RunAsync(As(Root, "snapshot save snapshot.db"));
@@ -82,6 +83,19 @@ public sealed class MarkerTests
               curl -fsS --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY -d @- https://$NET.1:2379/v3/auth/authenticate |
               sed 's/.*"token":"\([^.]*\).*/\1/' >$M/login-token
             """);
+    }
+
+    /// <summary>A client's name is on the terminal of whoever adds it, so only the server's files are searched for it.</summary>
+    private static async Task RemoveClientAsync(Machines site)
+    {
+        await site.RunAsync(As(Root, "client add payroll-4711 --prefix /p/ --out $M/app"));
+        site.StartProgram("watch", "sh -c '. $M/app/etcdctl.env && exec etcdctl watch /p/k'");
+        await site.UntilAsync(As(Root, "client list -w json"), "\"connected\":true");
+        await site.RunAsync(As(Root, "client remove payroll-4711"));
+        await site.UntilAsync("cat a.log", "closed connections");
+        await site.UntilAsync("cat a.log", "rejects the certificates of callers at its client port");
+        site.Kill("watch");
+        await site.RunAsync($"! grep -r payroll-4711 a.log audit.log a {Root} 2>&1");
     }
 
     private static async Task JoinAndCrashAsync(Machines site)

@@ -58,7 +58,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
-        Route("/logout", Costs.Small, call => OnlyAsync(call, LogOutAsync, HttpMethods.Post)),
+        Route("/logout", Costs.Small, call => OnlyAsync(call, LogOutAsync, HttpMethods.Post), Rights.Anybody),
         new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Console, IsPrefix = true },
     ];
 

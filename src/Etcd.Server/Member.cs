@@ -230,7 +230,7 @@ public sealed class Member : IMember, IAsyncDisposable
             _rooms.V2, cluster, v2StartIndex, wayBack, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(
-            new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));
+            new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, clock, log.For("auth")));
         Tokens = tokens.CreateDirectory(
             new AppliedLogins(() => _rooms.Auth.Current.Revision, () => _applied.Index, ReadBarrierAsync, options.RequestTimeout)
             {

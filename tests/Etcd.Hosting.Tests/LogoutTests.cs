@@ -54,6 +54,15 @@ public sealed class LogoutTests : IDisposable
             Assert.Equal(HttpStatusCode.OK, await SendAsync(member, HttpMethod.Get, User, otherTab));
             Assert.Equal(HttpStatusCode.OK, await SendAsync(member, HttpMethod.Get, User, application));
         }
+
+        await second.DisposeAsync();
+        await using EtcdServer restarted = await StartAsync(1, setting);
+        await Wait.UntilAsync(
+            async () => await SendAsync(1, HttpMethod.Post, Logout, otherTab) == HttpStatusCode.NoContent, "the log-out fails");
+        await CatchUpAsync(0);
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(0, HttpMethod.Get, User, otherTab));
+        HttpStatusCode[] flood = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => SendAsync(1, HttpMethod.Post, Logout, otherTab)));
+        Assert.Contains(HttpStatusCode.ServiceUnavailable, flood);
     }
 
     private async Task CatchUpAsync(int member) =>

@@ -52,9 +52,9 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions,
             ? sessions.Assign(userName, simpleToken, index, authRevision, out token)
             : base.Assign(userName, simpleToken, index, authRevision, out token);
 
-    public override ulong? FindSession(string token) => Verify(token)?.Session is { } session ? sessions.FindSession(session) : null;
+    public override Session? FindSession(string token) => Verify(token)?.Session is { } session ? sessions.FindSession(session) : null;
 
-    public override void EndSession(ulong loginIndex) => sessions.EndSession(loginIndex);
+    public override void EndSession(string digest) => sessions.EndSession(digest);
 
     public override void EndSessions() => sessions.EndSessions();
 

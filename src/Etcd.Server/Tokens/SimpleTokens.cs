@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Etcd.Cryptography;
 using Etcd.Protocol.Errors;
 
@@ -68,12 +70,10 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
         }
     }
 
-    public override ulong? FindSession(string token) =>
-        Array.Find([token, WithIndex(token, IndexOf(token) + 1)], _tokens.ContainsKey) is { } known && IsSession(known)
-            ? IndexOf(known)
-            : null;
+    public override Session? FindSession(string token) =>
+        IsSession(token) ? new Session(DigestOf(token), IsOpenHere: FindInEitherSpelling(token) is not null) : null;
 
-    public override void EndSession(ulong loginIndex) => End(token => IsSession(token) && IndexOf(token) == loginIndex);
+    public override void EndSession(string digest) => End(token => IsSession(token) && DigestOf(token) == digest);
 
     public override void EndSessions() => End(IsSession);
 
@@ -124,6 +124,8 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
     }
 
     private static string WithIndex(string token, ulong? index) => index is null ? token : $"{token[..token.LastIndexOf('.')]}.{index}";
+
+    private static string DigestOf(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token.Split('.')[0])));
 
     private void End(Func<string, bool> isChosen)
     {

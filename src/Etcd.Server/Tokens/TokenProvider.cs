@@ -49,8 +49,8 @@ internal abstract class TokenProvider : IAuthTokens
     /// <param name="session">What applying the login gave, if it has begun a session.</param>
     public virtual string? Sign(string userName, ulong authRevision, ByteString? passwordHash = null, string? session = null) => null;
 
-    /// <summary>The index of the login that began this token's session. Null if it has none, or that has ended.</summary>
-    public virtual ulong? FindSession(string token) => null;
+    /// <summary>The session of a token, also one that this member has forgotten. Null for any other kind of token.</summary>
+    public virtual Session? FindSession(string token) => null;
 
     /// <summary>Memory of the tokens that it remembers.</summary>
     public virtual long Bytes => 0;
@@ -70,7 +70,7 @@ internal abstract class TokenProvider : IAuthTokens
     {
     }
 
-    public virtual void EndSession(ulong loginIndex)
+    public virtual void EndSession(string digest)
     {
     }
 

@@ -111,8 +111,8 @@ public sealed class AuthStore
         token = "";
         if (!_current.Enabled)
             return EtcdError.AuthNotEnabled;
-        if (Logout.LoginIndexOf(request) is { } loginIndex)
-            _tokens.EndSession(loginIndex);
+        if (Logout.DigestIn(request) is { } digest)
+            _tokens.EndSession(digest);
         if (!_current.Users.TryGetValue(request.Name, out User? user) || user.Options is { NoPassword: true })
             return EtcdError.AuthFailed;
         return _tokens.Assign(request.Name, request.SimpleToken, index, _current.Revision, out token);

@@ -17,8 +17,8 @@ public interface IAuthTokens
     /// <summary>Password changed or user deleted: all tokens of the user end.</summary>
     void InvalidateUser(string userName);
 
-    /// <summary>A user has logged out: the session ends that the login at this index began.</summary>
-    void EndSession(ulong loginIndex)
+    /// <summary>A user has logged out: the session ends whose token has this digest.</summary>
+    void EndSession(string digest)
     {
     }
 

@@ -29,13 +29,14 @@ public sealed class SimpleTokensTests
     public void EndSession_InEitherSpelling_EndsOnlyThatToken_AndASnapshotEndsNoOrdinaryOne()
     {
         _tokens.Assign("alice", SimpleTokens.NewSessionPrefix(), 41, 1, out string earlier);
-        _tokens.Assign("alice", SimpleTokens.NewSessionPrefix(), 42, 1, out string session);
+        _tokens.Assign("alice", "session-abcdefghijklmnop", 42, 1, out string session);
         _tokens.Assign("alice", SimpleTokens.NewPrefix(), 43, 1, out string ordinary);
         string[] Valid() => Array.FindAll([earlier, session, ordinary], token => _tokens.Find(token) is not null);
+        var open = new Session("4418b5fd76c4dd7d3b763d297bce4fa6e4fc90f935a56c2a1fb78ed5f4ab61c1", IsOpenHere: true);
 
-        Assert.Equal([42, 42, null], ((string[])[session, SimpleTokens.AsGoSpellsIt(session), ordinary]).Select(_tokens.FindSession));
-        _tokens.EndSession(42);
-        _tokens.EndSession(43);
+        Assert.Equal([open, open, null], ((string[])[session, SimpleTokens.AsGoSpellsIt(session), ordinary]).Select(_tokens.FindSession));
+        _tokens.EndSession(open.Digest);
+        Assert.Equal(open with { IsOpenHere = false }, _tokens.FindSession(session));
         Assert.Equal([earlier, ordinary], Valid());
         _tokens.EndSessions();
         Assert.Equal([ordinary], Valid());

@@ -344,7 +344,7 @@ public sealed class AuthStoreTests
         EnableWithRoot();
         _tokens.Calls.Clear();
 
-        Assert.Equal(golden, Logout.Of(42).ToByteArray());
+        Assert.Equal(golden, Logout.Of("42").ToByteArray());
         Assert.Equal(EtcdError.AuthFailed, _auth.Authenticate(InternalAuthenticateRequest.Parser.ParseFrom(golden), 50, out _));
         Assert.Equal(["end session 42"], _tokens.Calls);
     }

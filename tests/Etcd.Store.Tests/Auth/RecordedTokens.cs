@@ -20,7 +20,7 @@ internal sealed class RecordedTokens : IAuthTokens
 
     public void InvalidateUser(string userName) => Calls.Add(Failure is null ? $"invalidate {userName}" : throw Failure);
 
-    public void EndSession(ulong loginIndex) => Calls.Add($"end session {loginIndex}");
+    public void EndSession(string digest) => Calls.Add($"end session {digest}");
 
     public void EndSessions() => Calls.Add("end sessions");
 

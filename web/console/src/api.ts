@@ -86,12 +86,11 @@ export const session = {
     const headers = session.headers;
     sessionStorage.removeItem(tokenKey);
     sessionStorage.removeItem(userKey);
-    const ending = headers.Authorization && send('/console/logout', { method: 'POST', keepalive: true }, headers);
+    const ending = headers.Authorization && endToken(headers);
     changed.notify();
     try {
       await ending;
     } catch (error) {
-      if (error instanceof ApiError && error.status === 401) return;
       logOutProblem = `This tab has forgotten your token, but the cluster may accept it until it expires: ${(error as Error).message}.`;
       changed.notify();
     }
@@ -116,6 +115,8 @@ async function refusal(response: Response): Promise<ApiError> {
   }
 }
 
+const endToken = (headers: Record<string, string>) => send('/console/logout', { method: 'POST', keepalive: true }, headers);
+
 /** A request with the token. If that has ended, it is dropped, and the page asks for the password. */
 async function send(url: string, init: RequestInit, headers = session.headers): Promise<Response> {
   const response = await fetchFromMember(url, { ...init, headers }).catch((error) => {
@@ -125,6 +126,8 @@ async function send(url: string, init: RequestInit, headers = session.headers): 
   const error = await refusal(response);
   if (error.needsLogin && headers.Authorization === session.headers.Authorization) {
     sessionStorage.removeItem(tokenKey);
+    // Other members may still accept it.
+    if (headers.Authorization) endToken(headers).catch(() => {});
     changed.notify();
   }
   throw error;

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
@@ -7,6 +8,7 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcdctl.Cli;
+using ClientFiles = Etcd.Client.Connections.TlsFiles;
 
 namespace Etcdctl.Globals;
 
@@ -73,6 +75,25 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         {
             throw Invocation.BadArguments(unusable.Message);
         }
+    }
+
+    /// <summary>Gives each connection after the first the certificate that the files have then, so that a watch outlives a key.</summary>
+    public Action<SslClientAuthenticationOptions> FollowCertificate()
+    {
+        var files = new Lazy<ClientFiles>(() => new(authorityFile: null, Cert, Key, KeyPasswordFile), LazyThreadSafetyMode.PublicationOnly);
+        int connections = 0;
+        return options =>
+        {
+            try
+            {
+                if (Cert.Length > 0 && Interlocked.Increment(ref connections) > 1)
+                    files.Value.Refresh(options);
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or CryptographicException)
+            {
+                // They are being replaced, and the next connection looks again.
+            }
+        };
     }
 
     private PemFile ReadKey() => Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed"))

@@ -102,6 +102,8 @@ internal static class SearchCommand
             yield return $"the members lost up to {Plural.Of(found.Lost, "line")} in this time";
         if (found.CountedRejections > 0)
             yield return $"the members only counted {Plural.Of(found.CountedRejections, "rejected call")} in this time, without their keys";
+        if (found.Locked is var (lines, failure))
+            yield return $"the names of {Plural.Of(lines, "line")} were not searched: {failure.Message}";
         if (found.Unreadable > 0)
             yield return $"skipped {Plural.Of(found.Unreadable, "unreadable line")}; `etcdutl audit verify` shows where";
         if (verified.Chains.Count == 0)

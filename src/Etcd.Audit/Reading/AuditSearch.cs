@@ -23,6 +23,9 @@ public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older
 
     /// <summary>Rejected calls of clients in that time that have no line of their own.</summary>
     public long CountedRejections { get; init; }
+
+    /// <summary>The lines whose names need another key than the rest, and why; null if there are none.</summary>
+    public (long Lines, KeyException Failure)? Locked { get; init; }
 }
 
 /// <summary>Finds the lines that meet all conditions; a null one is always met.</summary>
@@ -67,13 +70,14 @@ public sealed record AuditSearch
             older, unreadable, lost, verification)
         {
             CountedRejections = counted,
+            Locked = names.Failure is { } locked ? (names.Locked, locked) : null,
             UnsearchedMembers = lastMembers.Count == 0 ? null :
             [
                 .. members.Union(members.Count > 0 ? [] : lastMembers.Values.SelectMany(static ids => ids))
                     .Except(verification.Chains.Select(static chain => chain.First.Text("memberId"))).Order(StringComparer.Ordinal),
             ],
         };
-        return ChainVerifier.Read(files, (line, place) =>
+        ChainVerifier verifier = ChainVerifier.Read(files, (line, place) =>
         {
             if (line is not null)
                 names.Follow(line, place);
@@ -98,6 +102,7 @@ public sealed record AuditSearch
             if (newest.Count > limit && newest.TryDequeue(out _, out _))
                 older++;
         });
+        return names is { Failure: { } wrongKey, HasOpenedAny: false } ? throw wrongKey : verifier;
     }
 
     /// <summary>A forged count must not cancel a real one.</summary>

@@ -112,6 +112,28 @@ internal static class RestoreCommand
         }
         foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(TerminalText.Printable(line));
+        if (keys.Current is { } written && member.EncryptionKey is [_, ..] own && flags.IsChanged(KeyFlag.Name))
+            CheckMembersKey(invocation, written.Envelope, own, member.Variables);
+    }
+
+    /// <summary>The flag may have named a recovery key or a former one. A source that this user cannot reach tells nothing.</summary>
+    private static void CheckMembersKey(Invocation invocation, Envelope written, string own, IReadOnlyDictionary<string, string>? variables)
+    {
+        try
+        {
+            using Keyring keys = KeyFlag.Open(invocation.Terminal, own, ofMember: null, variables);
+            keys.Check(written, "the restored data", invocation.Interrupted);
+        }
+        catch (KeyException failure) when (failure.Error == KeyError.Wrong)
+        {
+            invocation.End(CommandOutcome.Incomplete(
+                "the member would not start, because its own key does not open the restored data. Add the key of this restore to its "
+                + "--encryption-key, after a comma, until `etcdctl encryption status` says done"));
+        }
+        catch (KeyException)
+        {
+            // The report names the key that the member needs.
+        }
     }
 
     private static void CheckArguments(Invocation invocation)

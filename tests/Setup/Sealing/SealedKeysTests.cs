@@ -156,6 +156,9 @@ public sealed class SealedKeysTests : IDisposable
         await _site.UntilAsync(As("a", "archive status"), "status   healthy");
 
         await _site.RunAsync($"openssl rand -hex 32 >key; {As("a", "encryption rotate")}", "a: done");
+        await _site.RunAsync($"etcdutl archive export $URL $KEY newest.db && {As("app", "put /app/later 1")}");
+        await _site.UntilAsync("etcdutl audit search a/log --prefix /app/ $KEY", "put /app/later");
+        await _site.IncompleteAsync("etcdutl audit search a/log --prefix /app/ $KEY", "were not searched: wrong encryption key");
         await _site.RestartAsync("a");
         await _site.StopAsync("a");
         await _site.RunAsync("openssl rand -hex 32 >key; ! etcd check --config-file a/etcd.yaml", "wrong encryption key");
@@ -164,6 +167,10 @@ public sealed class SealedKeysTests : IDisposable
         await RequireSealedAsync();
         await _site.RestartAsync("a");
         await _site.StopAsync("a");
+
+        await _site.IncompleteAsync(
+            "etcdutl restore newest.db --config-file a/etcd.yaml --encryption-key file:recovery.pem --copy --discard-later-writes",
+            "the member would not start");
 
         await _site.RunAsync("rm -r a");
         await _site.InitAsync("a", 1, "--from $URL $KEY,file:recovery.pem");

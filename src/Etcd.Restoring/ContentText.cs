@@ -19,12 +19,15 @@ internal static class ContentText
             yield return $"  clients   removed after that moment, and still removed: {string.Join(", ", removed)}";
         if (data.LaterClients is { Demoted: [_, ..] demoted })
             yield return $"  clients   lost the role root later, and still lack it: {string.Join(", ", demoted.Select(GoString.Quote))}";
+        if (data.LaterClients is { WithLaterPassword: [_, ..] changed })
+            yield return $"  clients   got a new password later, and keep it: {string.Join(", ", changed.Select(GoString.Quote))}";
         if (data.LaterClients is { Added: [_, ..] added })
             yield return $"  clients   added after that moment; repeat `etcdctl client add` for: {string.Join(", ", added)}";
         yield return $"  revision  raised to {revision} and marked compacted, so that watchers read everything again";
         string more = content.Users.Count > MostUsersShown ? $" and {content.Users.Count - MostUsersShown} more" : "";
+        string restored = data.LaterClients is { WithLaterPassword: [_, ..] } ? "roles" : "passwords and roles";
         string users = content.Users.Count == 0 ? "none"
-            : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the passwords and roles of that moment";
+            : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the {restored} of that moment";
         yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";
         yield return "  leases    "
             + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; each has at least the time that it had left");

@@ -50,8 +50,8 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
         return promised.LastOrDefault(access => IsSame(access, restored)) ?? withRemovals.FirstOrDefault(one => IsSame(one, restored));
     }
 
-    /// <summary>In a managed cluster, what has ended after the restored moment stays ended, and the list of certified keys is the later
-    /// one. Nothing else of the later state is restored.</summary>
+    /// <summary>In a managed cluster, what has ended after the restored moment stays ended, and the passwords and the list of
+    /// certified keys are the later ones. Nothing else of the later state is restored.</summary>
     private static Access WithLaterRemovals(Access then, Access later, AuthView restored)
     {
         string[] ended =
@@ -62,9 +62,11 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
             Roles = then.Roles.RemoveRange(ended).SetItem(IssuedList.RoleName, later.Roles.GetValueOrDefault(IssuedList.RoleName) ?? []),
             Users = then.Users.Clear().AddRange(then.Users
                 .Where(user => later.Users.ContainsKey(user.Key) && !user.Value.Roles.Overlaps(ended))
-                .Select(user => KeyValuePair.Create(user.Key, later.HasRole(user.Key, Access.Root)
-                    ? user.Value
-                    : user.Value with { Roles = user.Value.Roles.Remove(Access.Root) }))),
+                .Select(user => KeyValuePair.Create(user.Key, user.Value with
+                {
+                    Roles = later.HasRole(user.Key, Access.Root) ? user.Value.Roles : user.Value.Roles.Remove(Access.Root),
+                    Password = user.Value.TakesNoPassword ? null : later.Users[user.Key].Password,
+                }))),
         };
     }
 

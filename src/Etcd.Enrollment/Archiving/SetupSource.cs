@@ -40,6 +40,7 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
             List = { ReplicatedList.LinesIn(auth) },
             Users = { auth.Users.Keys.Order(StringComparer.Ordinal) },
             Administrators = { ReplicatedList.AdministratorsIn(auth) },
+            PasswordHashes = { auth.Users.ToDictionary(static user => user.Key, static user => user.Value.Password) },
             CaLineage = CaNames.LineageOf(ca),
             PeerCaGeneration = authority.Current.HasNewerPeerCa ? authority.Current.Generation : 0,
         }.ToByteArray();

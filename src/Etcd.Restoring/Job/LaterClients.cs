@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Joining;
+using Etcd.Protocol.Rpc;
 using Etcd.Store.Auth;
 using Google.Protobuf;
 
@@ -17,7 +18,10 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
     /// <summary>The users that have lost the role root since. They do not get it back.</summary>
     public IReadOnlyList<string> Demoted { get; private init; } = [];
 
-    /// <summary>Removes the users that the cluster has removed since, and gives the others the keys that they had last.</summary>
+    /// <summary>The users whose password has changed since. They keep the later one.</summary>
+    public IReadOnlyList<string> WithLaterPassword { get; private init; } = [];
+
+    /// <summary>Removes the users that the cluster has removed since, and gives the others their last keys and passwords.</summary>
     /// <param name="restored">Of a member that has not started yet.</param>
     /// <param name="own">The last set-up of the restored timeline, if the newest is another's. Its removals count too, because a later
     /// timeline may have begun with stale data.</param>
@@ -37,12 +41,19 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
         string[] demoted = [.. FindDemoted(administrators, newest.Administrators).Union(FindDemoted(administrators, own.Administrators))];
         string[] list = [.. newest.List.Union(
             IssuedList.From(own.List).Revocations.Select(static one => IssuedList.RevocationOf(one.Client, one.Key).Text))];
-        if (removed.Length + demoted.Length == 0 && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(list))
+        (string User, string Hash)[] passwords = [.. auth.Users
+            .Where(user => !removed.Contains(user.Key) && user.Value.Options is not { NoPassword: true }
+                && newest.PasswordHashes.GetValueOrDefault(user.Key, user.Value.Password) != user.Value.Password)
+            .Select(user => (user.Key, newest.PasswordHashes[user.Key].ToBase64()))];
+        if (removed.Length + demoted.Length + passwords.Length == 0
+            && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(list))
             return new LaterClients([], added, Checksum: null);
         foreach (string user in removed)
             restored.DeleteUser(user);
         foreach (string user in demoted)
             restored.RevokeRole(user, "root");
+        foreach ((string user, string hash) in passwords)
+            restored.ChangePassword(new AuthUserChangePasswordRequest { Name = user, HashedPassword = hash }, salt: []);
         foreach (ClientRole role in then.Except(last))
             restored.DeleteRole(role.Name);
         // The first leader removes the lines of members and clients that do not exist.
@@ -53,9 +64,17 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
             restored.GrantPermission(
                 IssuedList.RoleName, new Permission { PermType = Permission.Types.Type.Read, Key = ByteString.CopyFromUtf8(line) });
         }
-        IEnumerable<string> changes = [.. removed.Order(StringComparer.Ordinal), .. NamesOf(then.Except(last)), .. list, .. demoted];
+        IEnumerable<string> changes =
+        [
+            .. removed.Order(StringComparer.Ordinal), .. NamesOf(then.Except(last)), .. list, .. demoted,
+            .. passwords.Select(static one => one.Hash),
+        ];
         uint checksum = Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', changes)));
-        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum) { Demoted = demoted };
+        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum)
+        {
+            Demoted = demoted,
+            WithLaterPassword = [.. passwords.Select(static one => one.User)],
+        };
     }
 
     /// <summary>The users that a later state lacks, and the clients whose certificates it no longer accepts.</summary>

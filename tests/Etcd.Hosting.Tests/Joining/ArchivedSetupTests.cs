@@ -66,6 +66,7 @@ public sealed class ArchivedSetupTests : IDisposable
 
         Assert.Equal(["alice", "app", "root"], setup.Users);
         Assert.Equal(["alice", "root"], setup.Administrators);
+        Assert.Equal("$2a$04", setup.PasswordHashes["alice"].ToStringUtf8());
         Assert.Empty(NewestSetup.Parse(earlier).Content.Administrators);
     }
 

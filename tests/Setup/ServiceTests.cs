@@ -9,7 +9,7 @@ public sealed class ServiceTests
     public void Init_WithExportedLines_StopsWithAFixAndThenKeepsTheFolderClosed() => Run("""
         chmod 750 /etc/etcd; echo 'export ETCD_LEADER_PRIORITY=1' >$conf; echo 'max-txn-ops: 7' >/etc/etcd/etcd.yaml
         fails init; says 'line 1, which begins with export'; test ! -e /etc/etcd/ssl
-        grep -o "sed -i.*conf'" said | sh
+        grep -o "sed -i.*conf" said | sh
         init >said; says 'Start it'; says 'max-txn-ops is only in /etc/etcd/etcd.yaml'
         grep ^ETCD_LEADER_PRIORITY= $conf; grep ^ETCD_CERT_FILE= $conf
         test $(stat -c %a /etc/etcd) = 750

@@ -216,7 +216,9 @@ internal sealed class EndpointCheck(
             return;
         }
         IReadOnlyList<string> missing = CertificateUsage.Missing(identity.Certificate, EtcdRole.Client);
-        string reason = missing.Count > 0 ? $"it lacks the usage \"{missing[0]}\"" : "it is not from the CA that the member trusts (--trusted-ca-file), or the member's clock disagrees with its dates";
+        string reason = missing.Count > 0 ? $"it lacks the usage \"{missing[0]}\""
+            : "it is revoked or its client removed, it is not from the CA that the member trusts (--trusted-ca-file), "
+                + "or the member's clock disagrees with its dates";
         // Members accept no certificate that was signed by hand.
         string fix = Fixes.ManagedRenewal(identity.Certificate, expired: true) is null
             ? fixes.Reissue(identity.Path, identity.Certificate, EtcdRole.Client, [])

@@ -285,7 +285,8 @@ public class GrpcChannelTests
         using var server = new TlsServer { SpeaksTls = hasTls };
         for (int round = 0; round < 30; round++)
         {
-            SslClientAuthenticationOptions? tls = hasTls ? new() { RemoteCertificateValidationCallback = server.IsOwn } : null;
+            SslClientAuthenticationOptions? tls =
+                hasTls ? new() { RemoteCertificateValidationCallback = (_, shown, _, _) => server.IsOwn(shown) } : null;
             var options = new GrpcChannelOptions { Tls = tls, WaitsForServer = true };
             using var channel = new GrpcChannel(new GrpcTarget("127.0.0.1", server.Port), options);
 

@@ -30,8 +30,7 @@ internal sealed class TlsServer : IDisposable
     /// <summary>If false, it closes each connection at once.</summary>
     public bool SpeaksTls { get; init; } = true;
 
-    public bool IsOwn(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
-        _certificate.RawData.AsSpan().SequenceEqual(certificate?.GetRawCertData());
+    public bool IsOwn(X509Certificate? certificate) => _certificate.RawData.AsSpan().SequenceEqual(certificate?.GetRawCertData());
 
     public void Dispose()
     {

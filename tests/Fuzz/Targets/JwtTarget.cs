@@ -9,7 +9,9 @@ namespace Fuzz.Targets;
 /// <summary>Tokens under a key that the attacker does not have: what passes says nothing else than the token that was issued.</summary>
 internal sealed class JwtTarget : FuzzTarget
 {
-    private readonly JwtTokens _tokens = new(JwtKey.Open("HS256", [], "0123456789abcdef0123456789abcdef"u8.ToArray()), TimeSpan.FromDays(365), TimeProvider.System, Logger.None);
+    private readonly JwtTokens _tokens =
+        new JwtSettings(JwtKey.Open("HS256", [], "0123456789abcdef0123456789abcdef"u8.ToArray()), TimeSpan.FromDays(365))
+            .Open(TimeProvider.System, Logger.None, long.MaxValue);
     private readonly Identity _issued = new("root", 7);
 
     public JwtTarget() => Samples = [Encoding.ASCII.GetBytes(_tokens.Sign(_issued.UserName, _issued.AuthRevision)), "e30.e30."u8.ToArray(), NoText()];

@@ -146,7 +146,8 @@ public sealed class WebConsole : IAsyncDisposable
     private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) =>
         Route(path, cost, call => OnlyGetAsync(call, handler), right);
 
-    private HttpRoute Route(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(Root + path, call => handler(call))
+    private HttpRoute Route(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(
+        Root + path, call => handler(call))
     {
         Right = call =>
         {

@@ -19,7 +19,7 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
         self.SilentUrls.Add(peerUrl);
         PeerMembers members = await AskAsync(
             peerUrl,
-            static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members) { Encrypts = !answers.WrappedKey.IsEmpty }),
+            static peer => Task.FromResult(new PeerMembers(peer.ClusterId, peer.Members) { Encrypts = !peer.WrappedKey.IsEmpty }),
             cancellationToken);
         self.SilentUrls.Remove(peerUrl);
         return members;

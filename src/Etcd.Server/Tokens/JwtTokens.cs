@@ -17,8 +17,8 @@ namespace Etcd.Server.Tokens;
 /// </code>
 /// Nothing is replicated or remembered, so a token works on every member that has the key, and dies with its time or with the
 /// next change of users and rights. As in Go's etcd, that change ends only its access to keys. The claim <c>etcd-login</c> is ours: it is a
-/// digest of the user's password hash, so that a new password ends the token for every call. So is <c>etcd-session</c>: it is a simple token,
-/// and the signed one is valid only as long as that is.</remarks>
+/// digest of the user's password hash, so that a new password ends the token for every call. The console's tokens have our claim
+/// <c>etcd-session</c>, a simple token without which the signed one is invalid.</remarks>
 internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions, TimeProvider clock, Logger log)
     : TokenProvider, ITokenDirectory
 {

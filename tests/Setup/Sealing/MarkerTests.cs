@@ -93,7 +93,7 @@ public sealed class MarkerTests
         await site.UntilAsync(As(Root, "client list -w json"), "\"connected\":true");
         await site.RunAsync(As(Root, "client remove payroll-4711"));
         await site.UntilAsync("cat a.log", "closed connections");
-        await site.UntilAsync("cat a.log", "rejects the certificates of callers at its client port");
+        await site.UntilAsync("cat a.log", "tls-callers");
         site.Kill("watch");
         await site.RunAsync($"! grep -r payroll-4711 a.log audit.log a {Root} 2>&1");
     }

@@ -46,6 +46,8 @@ internal static class StreamJudge
     /// <inheritdoc cref="JudgeEvents"/>
     public static string? JudgeLeader(IReadOnlyList<Moment> since, Login who, LeaderRequest election, LeaderResponse shown)
     {
+        if (shown.Kv is null)
+            return $"{who} observes no leader: {shown}";
         if (!MayShow(since, who, [new Need.Keys(shown.Kv.Key, ByteString.Empty, Writes: false)], shown.Kv))
             return $"{who} has no right to observe {shown}";
         Need.Keys queue = Need.ReadQueue(election.Name);

@@ -30,8 +30,7 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     public async Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken)
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, "/members", content: null, cancellationToken);
-        return answer.RequireOk().Json(static (json, answer) =>
-            new PeerMembers(answer.ClusterId, AnswerJson.Members(json)) { Encrypts = answer.Encrypts });
+        return answer.RequireOk().Json(static (json, answer) => new PeerMembers(answer.ClusterId, AnswerJson.Members(json)));
     }
 
     public async Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken)
@@ -40,17 +39,11 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         return answer.RequireOk().Json(static (json, _) => AnswerJson.Versions(json));
     }
 
-    public async Task<bool> DowngradeEnabledAsync(string peerUrl, CancellationToken cancellationToken)
-    {
-        PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, "/downgrade/enabled", content: null, cancellationToken);
-        return answer switch
-        {
-            { Status: HttpStatusCode.NotFound } => false,
-            { Status: HttpStatusCode.OK, Text: "true" } => true,
-            { Status: HttpStatusCode.OK, Text: "false" } => false,
-            _ => throw answer.Unexpected(),
-        };
-    }
+    public async Task<bool> DowngradeEnabledAsync(string peerUrl, CancellationToken cancellationToken) =>
+        (await AskAsync(HttpMethod.Get, peerUrl, "/downgrade/enabled", content: null, cancellationToken)).IsYes();
+
+    public async Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken) =>
+        (await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.SessionPath, content: null, cancellationToken, token)).IsYes();
 
     public async Task<long?> RenewLeaseAsync(string peerUrl, long leaseId, CancellationToken cancellationToken)
     {

@@ -237,7 +237,8 @@ public interface IMember
     ValueTask<string> AuthenticateAsync(
         string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken);
 
-    /// <summary>Ends the token of a session at every member, also if this one has forgotten it. Fails for any other token.</summary>
+    /// <summary>Ends the token of a session at every member, also if this one has forgotten it.</summary>
+    /// <exception cref="EtcdException">It is another kind of token, or no member that responds accepts it.</exception>
     ValueTask LogOutAsync(string token, CancellationToken cancellationToken);
 
     /// <summary>bcrypt text (base64) of a new password, with the member's cost, computed off the request threads.</summary>

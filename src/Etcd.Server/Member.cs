@@ -92,6 +92,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly FencedCalls _fencedCalls;
     private readonly DataMemory _memory;
     private readonly Logins _logins;
+    private readonly Logouts _logouts;
     private readonly NoSpaceAlarm _noSpace;
     private readonly DiskReserve _reserve;
 
@@ -180,7 +181,7 @@ public sealed class Member : IMember, IAsyncDisposable
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
-            booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, clock, log.For("server/membership"));
+            booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, tokens, clock, log.For("server/membership"));
         _choice = new ChoiceParts(
             MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, leaseClock, options, clock, log,
             stopping);
@@ -230,12 +231,13 @@ public sealed class Member : IMember, IAsyncDisposable
             _rooms.V2, cluster, v2StartIndex, wayBack, _memory, capabilities, _proposer, _ids, _inbox, _barrier, clock);
         _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(
-            new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, clock, log.For("auth")));
+            new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, capabilities, options.BcryptCost, log.For("auth")));
         Tokens = tokens.CreateDirectory(
             new AppliedLogins(() => _rooms.Auth.Current.Revision, () => _applied.Index, ReadBarrierAsync, options.RequestTimeout)
             {
                 Users = () => _rooms.Auth.Current,
             });
+        _logouts = new Logouts(MemberId, tokens, Tokens, () => cluster.Current, questions, _proposer);
 
         // The periodic jobs and the health checks.
         var leaseWorker = new LeaseWorker(
@@ -291,7 +293,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, clock)
+            options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, _logouts, clock)
         {
             SealsKeys = options.ResealKeys is not null,
             WayBack = wayBack,
@@ -520,7 +522,7 @@ public sealed class Member : IMember, IAsyncDisposable
         string userName, string password, LoginMemory? memory, bool beginsSession, CancellationToken cancellationToken) =>
         _logins.AuthenticateAsync(userName, password, memory, beginsSession, cancellationToken);
 
-    public ValueTask LogOutAsync(string token, CancellationToken cancellationToken) => _logins.LogOutAsync(token, cancellationToken);
+    public ValueTask LogOutAsync(string token, CancellationToken cancellationToken) => _logouts.LogOutAsync(token, cancellationToken);
 
     public ValueTask<string> HashPasswordAsync(string password, CancellationToken cancellationToken) => _logins.HashAsync(password, cancellationToken);
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using Etcd.Foundation.Logging;
@@ -56,12 +57,28 @@ public sealed class LogoutTests : IDisposable
 
         await second.DisposeAsync();
         await using EtcdServer restarted = await StartAsync(1, setting);
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(1, HttpMethod.Get, User, otherTab));
         await Wait.UntilAsync(
             async () => await SendAsync(1, HttpMethod.Post, Logout, otherTab) == HttpStatusCode.NoContent, "the log-out fails");
         await CatchUpAsync(0);
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(0, HttpMethod.Get, User, otherTab));
-        HttpStatusCode[] flood = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => SendAsync(1, HttpMethod.Post, Logout, otherTab)));
-        Assert.Contains(HttpStatusCode.ServiceUnavailable, flood);
+
+        ulong committed = await CommittedIndexAsync();
+        foreach (string unproved in Enumerable.Repeat<string[]>([ending, otherTab, "session-MadeUp.1"], 5).SelectMany(static all => all))
+            Assert.Equal(HttpStatusCode.BadRequest, await SendAsync(0, HttpMethod.Post, Logout, unproved));
+        // The leader may still be raising the cluster's version.
+        Assert.InRange(await CommittedIndexAsync(), committed, committed + 2);
+
+        await restarted.DisposeAsync();
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await SendAsync(0, HttpMethod.Post, Logout, ending));
+
+        async Task<ulong> CommittedIndexAsync()
+        {
+            _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", application);
+            JsonNode status = await CallAsync("maintenance/status", "{}");
+            _http.DefaultRequestHeaders.Clear();
+            return ulong.Parse((string)status["raftIndex"]!, CultureInfo.InvariantCulture);
+        }
     }
 
     private async Task CatchUpAsync(int member) =>

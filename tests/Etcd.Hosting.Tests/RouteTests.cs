@@ -69,6 +69,7 @@ public sealed partial class RouteTests : IDisposable
         new("GET", "/members/key", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/members/archive", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/members/fitness", Right.PeerCertificate, Listeners.Peer),
+        new("GET", "/members/session", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/members/condition", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/members/database", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/members/promote/1", Right.PeerCertificate, Listeners.Peer),

@@ -46,6 +46,9 @@ internal sealed class ScriptedPeer : IPeerCalls
 
     public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
     public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 

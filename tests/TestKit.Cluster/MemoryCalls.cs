@@ -67,6 +67,9 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
         return network.Ask(peerUrl).WrappedKey.ToArray();
     }
 
+    public async Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken) =>
+        await network.Ask(peerUrl).IsSessionOpenAsync(token, cancellationToken);
+
     public async Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken)
     {
         await Task.CompletedTask;

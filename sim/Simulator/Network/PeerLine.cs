@@ -18,9 +18,7 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     {
         self.SilentUrls.Add(peerUrl);
         PeerMembers members = await AskAsync(
-            peerUrl,
-            static peer => Task.FromResult(new PeerMembers(peer.ClusterId, peer.Members) { Encrypts = !peer.WrappedKey.IsEmpty }),
-            cancellationToken);
+            peerUrl, static peer => Task.FromResult(new PeerMembers(peer.ClusterId, peer.Members)), cancellationToken);
         self.SilentUrls.Remove(peerUrl);
         return members;
     }
@@ -54,6 +52,9 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
 
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, static answers => Task.FromResult(answers.WrappedKey.ToArray()), cancellationToken);
+
+    public Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken) =>
+        AskAsync(peerUrl, answers => answers.IsSessionOpenAsync(token, CancellationToken.None).AsTask(), cancellationToken);
 
     public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, each => Task.FromResult(each.ClusterId == clusterId ? each.ArchiveClaim.ToArray() : []), cancellationToken);

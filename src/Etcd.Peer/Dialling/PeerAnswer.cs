@@ -17,9 +17,6 @@ internal sealed record PeerAnswer(string Question, HttpStatusCode Status, ulong 
     private const int MaxBytes = 64 * 1024 * 1024;
     private const int MaxQuotedCharacters = 200;
 
-    /// <inheritdoc cref="PeerHeaders.Encrypts"/>
-    public bool Encrypts { get; init; }
-
     /// <summary>Without the line end.</summary>
     public string Text => Encoding.UTF8.GetString(Body).TrimEnd('\n');
 
@@ -27,14 +24,20 @@ internal sealed record PeerAnswer(string Question, HttpStatusCode Status, ulong 
     {
         string? cluster = response.Headers.TryGetValues(PeerHeaders.ClusterId, out IEnumerable<string>? values) ? values.FirstOrDefault() : null;
         _ = ulong.TryParse(cluster, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong clusterId);
-        return new PeerAnswer(question, response.StatusCode, clusterId, await ReplyText.ReadAsync(response, MaxBytes, cancellationToken))
-        {
-            Encrypts = response.Headers.Contains(PeerHeaders.Encrypts),
-        };
+        return new PeerAnswer(question, response.StatusCode, clusterId, await ReplyText.ReadAsync(response, MaxBytes, cancellationToken));
     }
 
     /// <exception cref="PeerCallException">It is a refusal.</exception>
     public PeerAnswer RequireOk() => Status == HttpStatusCode.OK ? this : throw Unexpected();
+
+    /// <summary>A member that lacks the route says no.</summary>
+    /// <exception cref="PeerCallException">It is neither yes nor no.</exception>
+    public bool IsYes() => (Status, Text) switch
+    {
+        (HttpStatusCode.OK, "true") => true,
+        (HttpStatusCode.OK, "false") or (HttpStatusCode.NotFound, _) => false,
+        _ => throw Unexpected(),
+    };
 
     public PeerCallException Unexpected()
     {

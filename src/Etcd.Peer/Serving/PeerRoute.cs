@@ -41,6 +41,7 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new(QuestionEndpoints.KeyPath, PeerRight.Peer, static (port, http) => port.Questions.WrappedKeyAsync(http)),
         new(QuestionEndpoints.ArchivePath, PeerRight.Peer, static (port, http) => port.Questions.ArchiveClaimAsync(http)),
         new(QuestionEndpoints.FitnessPath, PeerRight.Peer, static (port, http) => port.Questions.FitnessAsync(http)),
+        new(QuestionEndpoints.SessionPath, PeerRight.Peer, static (port, http) => port.Questions.SessionAsync(http)),
         new(PromotePrefix, PeerRight.Peer,
             static (port, http) => port.Questions.PromoteAsync(http, http.Request.Path.Value![PromotePrefix.Length..])),
         new("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),

@@ -18,6 +18,7 @@ namespace Etcd.Peer.Serving;
 internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock) : IDisposable
 {
     public const string KeyPath = "/members/key", ArchivePath = "/members/archive", FitnessPath = "/members/fitness";
+    public const string SessionPath = "/members/session";
 
     private const int MaxQuestionBytes = 4096;
 
@@ -39,8 +40,6 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         if (!HttpMethods.IsGet(http.Request.Method))
             return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         SetClusterId(http);
-        if (!answers.WrappedKey.IsEmpty)
-            http.Response.Headers[PeerHeaders.Encrypts] = "true";
         return WriteMembersAsync(http);
     }
 
@@ -75,6 +74,17 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
     public async Task FitnessAsync(HttpContext http) => await (HttpMethods.IsGet(http.Request.Method)
         ? PlainReply.BodyAsync(http, "application/json", FitnessJson.Encode(await answers.MeasureFitnessAsync()))
         : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get));
+
+    public async Task SessionAsync(HttpContext http)
+    {
+        if (!HttpMethods.IsGet(http.Request.Method))
+        {
+            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
+            return;
+        }
+        bool isOpen = await answers.IsSessionOpenAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted);
+        await PlainReply.TextAsync(http, isOpen ? "true" : "false", "text/plain");
+    }
 
     /// <param name="idText">The rest of the path.</param>
     public async Task PromoteAsync(HttpContext http, string idText)

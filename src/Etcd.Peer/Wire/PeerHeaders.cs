@@ -18,9 +18,6 @@ internal static class PeerHeaders
     /// <summary>In hex.</summary>
     public const string ClusterId = "X-Etcd-Cluster-ID";
 
-    /// <summary>Our own, beside the list of members: the sender encrypts its data.</summary>
-    public const string Encrypts = "X-Etcd-Encrypts";
-
     /// <summary>Where the sender can be reached, comma separated.</summary>
     public const string PeerUrls = "X-PeerURLs";
 

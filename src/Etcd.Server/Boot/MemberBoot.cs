@@ -134,7 +134,7 @@ internal sealed class MemberBoot
         {
             case StartStep.Found or StartStep.Join:
                 _self ??= await NewMember.DecideAsync(_options, _calls, _clock, _log, cancellationToken);
-                await _keys.RejectPlainNewcomerAsync(_self.Remotes, cancellationToken);
+                await _keys.RejectPlainNewcomerAsync(_self.Running, cancellationToken);
                 await _keys.ChooseAsync(_self.Others, cancellationToken);
                 return _loader.Create(_self);
             case StartStep.Restart:

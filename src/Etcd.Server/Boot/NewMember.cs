@@ -16,6 +16,9 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
     /// <summary>Members of the cluster that is joined, which the log has yet to confirm.</summary>
     public IReadOnlyList<StoredMember> Remotes { get; init; } = [];
 
+    /// <summary>The others that may have data already: all members of a cluster that is joined, or the founders that respond.</summary>
+    public IReadOnlyList<StoredMember> Running { get; init; } = [];
+
     /// <summary>The other members, in either case.</summary>
     public IEnumerable<StoredMember> Others => Remotes
         .Concat(Peers.Select(static peer => MemberJson.Decode(peer.Context.Span, new StoredMember(peer.Id))))
@@ -38,10 +41,11 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
             members = MakeMembers(Parse(await discovery.JoinAsync(self.Id, initial.ToString(), cancellationToken), options.Name), options);
             self = members.Single(member => member.Name == options.Name);
         }
-        await others.CheckNotBootstrappedAsync(members, self, cancellationToken);
+        IReadOnlyList<StoredMember> running = await others.CheckNotBootstrappedAsync(members, self, cancellationToken);
         return new NewMember(self.Id, ClusterIdentity.ClusterId(members.Select(static member => member.Id)))
         {
             Peers = [.. members.Select(static member => new Peer(member.Id, MemberJson.Encode(member)))],
+            Running = running,
         };
     }
 

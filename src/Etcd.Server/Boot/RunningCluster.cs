@@ -2,7 +2,6 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.GoText;
 using Etcd.Networking.Dns;
-using Etcd.Server.Encrypting;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -23,23 +22,22 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         (PeerMembers found, ulong ownId) = await FindOwnPlaceAsync(listed, cancellationToken);
         await CheckVersionsAsync(found.Members, ownId, cancellationToken);
         log.Info("joining an existing cluster", LogField.Hex("local-member-id", ownId), LogField.Hex("cluster-id", found.ClusterId), ("members", found.Members.Count));
-        return new NewMember(ownId, found.ClusterId) { Remotes = [.. found.Members.Where(member => member.Id != ownId)] };
+        StoredMember[] others = [.. found.Members.Where(member => member.Id != ownId)];
+        return new NewMember(ownId, found.ClusterId) { Remotes = others, Running = others };
     }
 
     /// <summary>If a running cluster knows this member already, the member is not new: it has lost its data.</summary>
-    /// <exception cref="BootException">The cluster knows this member already, or encrypts while this member has no key.</exception>
-    public async Task CheckNotBootstrappedAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
+    /// <returns>The other members that respond.</returns>
+    /// <exception cref="BootException">The cluster knows this member already.</exception>
+    public async Task<IReadOnlyList<StoredMember>> CheckNotBootstrappedAsync(
+        IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
         // All of them: the first to respond may have lost its data as well.
-        IEnumerable<Task<PeerMembers?>> asked =
-            UrlsOfOthers(listed, self).Select(url => TryFetchAsync(url, PeerQuestions.QuickLimit, cancellationToken));
-        foreach (PeerMembers? found in await Task.WhenAll(asked))
-        {
-            if (found is not null)
-                CheckNeverRan(found, self.Id);
-            if (found is { Encrypts: true } && options.Keys.IsEmpty)
-                throw KeysAtStart.PlainNewcomer();
-        }
+        (string Url, PeerMembers? Found)[] responses = await Task.WhenAll(UrlsOfOthers(listed, self).Select(
+            async url => (url, await TryFetchAsync(url, PeerQuestions.QuickLimit, cancellationToken))));
+        foreach (PeerMembers found in responses.Select(static response => response.Found).OfType<PeerMembers>())
+            CheckNeverRan(found, self.Id);
+        return [.. listed.Where(member => responses.Any(response => response.Found is not null && member.PeerUrls.Contains(response.Url)))];
     }
 
     /// <summary>With an empty log it could vote a second time in a term, and the leader would send it only what comes after the entries that it

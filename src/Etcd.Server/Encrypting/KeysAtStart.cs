@@ -39,8 +39,7 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
         _keys.Use(_keys.KeepOrCreate(_keys.Current, clock.GetUtcNow(), cancellationToken));
     }
 
-    /// <summary>For a member that joins a running cluster. One that has data may lack the key while encryption is being switched on.
-    /// </summary>
+    /// <summary>For a member without data. One that has data may lack the key while encryption is being switched on.</summary>
     /// <exception cref="BootException">It has no key, and another member encrypts.</exception>
     public async Task RejectPlainNewcomerAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
     {
@@ -57,12 +56,12 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
         while (!peers.HasHeard && clock.GetElapsedTime(asked) > PeerQuestions.QuickLimit / 2
             && clock.GetElapsedTime(began) < s_newcomerPatience);
         if (peers.Encrypting > 0)
-            throw PlainNewcomer();
+        {
+            throw new BootException(
+                "the cluster encrypts its data, and this new member would store it in plain text",
+                "give it the same --encryption-key as the other members, and start again");
+        }
     }
-
-    public static BootException PlainNewcomer() => new(
-        "the cluster encrypts its data, and this new member would store it in plain text",
-        "give it the same --encryption-key as the other members, and start again");
 
     // One member with a wrong key must not keep out those with the right one.
     private async Task RejectIfTheKeyIsAnotherAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)

@@ -7,6 +7,7 @@ using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
 using Etcd.Server.Publishing;
 using Etcd.Server.Storage;
+using Etcd.Server.Tokens;
 using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 
@@ -18,7 +19,7 @@ namespace Etcd.Server.Joining;
 /// </code></remarks>
 internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
-    LogInbox wal, FenceGate fence, TimeProvider clock, Logger log)
+    LogInbox wal, FenceGate fence, TokenProvider tokens, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
@@ -48,6 +49,8 @@ internal sealed class ClusterEntry(
         for (long started = clock.GetTimestamp(); fence.IsUndecided;)
             await clock.PauseAsync(started, stopping);
         WarnOfStalePeerUrls();
+        // Replaying the log has brought back sessions that had ended without an entry, by idleness or by restarts.
+        tokens.EndSessions();
         _isReady = true;
     }
 

@@ -22,6 +22,9 @@ public interface IPeerAnswers
     /// <summary>Which timeline of the archive is this cluster's (docs/formats/archive.md#the-claim); empty if it does not know.</summary>
     ReadOnlyMemory<byte> ArchiveClaim => default;
 
+    /// <summary>Whether this member accepts the token of a session.</summary>
+    ValueTask<bool> IsSessionOpenAsync(string token, CancellationToken cancellationToken) => new(false);
+
     /// <summary>How well this member would lead. It pings all other members for that.</summary>
     Task<Fitness> MeasureFitnessAsync();
 

@@ -50,6 +50,10 @@ public interface IPeerCalls
     /// from one without this route.</summary>
     Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken);
 
+    /// <summary><c>GET /members/session</c>: see <see cref="IPeerAnswers.IsSessionOpenAsync"/>. False from a member without this route.
+    /// </summary>
+    Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken);
+
     /// <summary><c>GET /raft/probing</c>, which every version responds to from memory.</summary>
     /// <param name="memberId">Of the caller.</param>
     Task PingAsync(string peerUrl, ulong memberId, CancellationToken cancellationToken) => VersionAsync(peerUrl, cancellationToken);
@@ -79,9 +83,6 @@ public enum DatabaseCondition
 /// <param name="ClusterId">0 if the answer did not say.</param>
 public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Members)
 {
-    /// <summary>Whether the member that responds encrypts its data.</summary>
-    public bool Encrypts { get; init; }
-
     /// <summary>A member has client URLs from the moment that it serves.</summary>
     public bool HasRun(ulong memberId) => Members.Any(member => member.Id == memberId && member.ClientUrls.Count > 0);
 }

@@ -8,6 +8,7 @@ using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Repairing;
+using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Store;
 using Etcd.Store.Membership;
@@ -19,7 +20,7 @@ namespace Etcd.Server.Peers;
 internal sealed class PeerAnswers(
     ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens,
     RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, Keyring keys, Func<byte[]?> archiveClaim,
-    OwnFitness fitness, TimeProvider clock) : IPeerAnswers
+    OwnFitness fitness, Logouts logouts, TimeProvider clock) : IPeerAnswers
 {
     /// <summary>How long a question waits until what was committed before it is applied here.</summary>
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
@@ -49,6 +50,9 @@ internal sealed class PeerAnswers(
     public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;
 
     public ReadOnlyMemory<byte> ArchiveClaim => archiveClaim();
+
+    public ValueTask<bool> IsSessionOpenAsync(string token, CancellationToken cancellationToken) =>
+        logouts.IsOpenHereAsync(token, cancellationToken);
 
     public Task<Fitness> MeasureFitnessAsync() => fitness.MeasureAsync();
 

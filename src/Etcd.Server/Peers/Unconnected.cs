@@ -65,6 +65,8 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
 
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<byte[]>(peerUrl);
 
+    public Task<bool> IsSessionOpenAsync(string peerUrl, string token, CancellationToken cancellationToken) => Unreachable<bool>(peerUrl);
+
     public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
         Unreachable<byte[]>(peerUrl);
 

@@ -52,7 +52,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions,
             ? sessions.Assign(userName, simpleToken, index, authRevision, out token)
             : base.Assign(userName, simpleToken, index, authRevision, out token);
 
-    public override Session? FindSession(string token) => Verify(token)?.Session is { } session ? sessions.FindSession(session) : null;
+    public override string? FindSessionDigest(string token) =>
+        Verify(token)?.Session is { } session ? sessions.FindSessionDigest(session) : null;
 
     public override void EndSession(string digest) => sessions.EndSession(digest);
 

@@ -15,16 +15,12 @@ namespace Etcd.Server.Tokens;
 /// <summary>Passwords: logging in (docs/formats/api.md#log-in) and hashing new ones, with bcrypt off the request threads.</summary>
 internal sealed class Logins(
     AuthStore auth, Proposer proposer, TokenProvider tokens, Func<CancellationToken, ValueTask> readBarrier,
-    ClusterCapabilities capabilities, int bcryptCost, TimeProvider clock, Logger log) : IDisposable
+    ClusterCapabilities capabilities, int bcryptCost, Logger log) : IDisposable
 {
-    /// <summary>Anybody can bring a token that this member does not know, and each log-out writes an entry.</summary>
-    private const int UnknownLogoutsPerSecond = 3;
-
     private readonly PasswordWorkers _workers = new();
-    private readonly Queue<long> _unknownLogouts = new();
 
     /// <param name="memory">Passwords that were right on this connection before; null to check each time.</param>
-    /// <param name="beginsSession">Whether <see cref="LogOutAsync"/> can end the token.</param>
+    /// <param name="beginsSession">Whether <see cref="Logouts"/> can end the token.</param>
     /// <returns>The token.</returns>
     /// <exception cref="EtcdException">Authentication is off, or user and password do not go together.</exception>
     public async ValueTask<string> AuthenticateAsync(
@@ -53,19 +49,6 @@ internal sealed class Logins(
         }
     }
 
-    /// <summary>See <see cref="IMember.LogOutAsync"/>.</summary>
-    public async ValueTask LogOutAsync(string token, CancellationToken cancellationToken)
-    {
-        Session session = tokens.FindSession(token) ?? throw new EtcdException(EtcdError.InvalidAuthToken);
-        if (!session.IsOpenHere && !TryAdmitUnknownLogout())
-            throw new EtcdException(EtcdError.TooManyRequests);
-        byte[] request = Logout.Of(session.Digest).ToByteArray();
-        ApplyResult result = await proposer.ProposeAsync(RequestKind.Authenticate, request, Identity.None, cancellationToken);
-        // The entry ends as a failed login. Switching authentication off has ended all sessions.
-        if (result.Error is { } error && error != EtcdError.AuthFailed && error != EtcdError.AuthNotEnabled)
-            throw new EtcdException(error);
-    }
-
     /// <returns>base64 of the bcrypt text, as it travels in the log.</returns>
     /// <exception cref="EtcdException">The password is too long for bcrypt, or is not UTF-8.</exception>
     public async ValueTask<string> HashAsync(string password, CancellationToken cancellationToken)
@@ -82,19 +65,6 @@ internal sealed class Logins(
         new(_workers.RunAsync(() => Bcrypt.Verify(Encoding.UTF8.GetBytes(bcryptText), password), cancellationToken));
 
     public void Dispose() => _workers.Dispose();
-
-    private bool TryAdmitUnknownLogout()
-    {
-        lock (_unknownLogouts)
-        {
-            while (_unknownLogouts.TryPeek(out long oldest) && clock.GetElapsedTime(oldest).TotalSeconds >= 1)
-                _unknownLogouts.Dequeue();
-            if (_unknownLogouts.Count == UnknownLogoutsPerSecond)
-                return false;
-            _unknownLogouts.Enqueue(clock.GetTimestamp());
-            return true;
-        }
-    }
 
     private async ValueTask CheckPasswordAsync(AuthView view, string userName, string password, LoginMemory? memory, CancellationToken cancellationToken)
     {

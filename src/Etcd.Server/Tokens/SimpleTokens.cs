@@ -70,8 +70,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
         }
     }
 
-    public override Session? FindSession(string token) =>
-        IsSession(token) ? new Session(DigestOf(token), IsOpenHere: FindInEitherSpelling(token) is not null) : null;
+    public override string? FindSessionDigest(string token) => IsSession(token) ? DigestOf(token) : null;
 
     public override void EndSession(string digest) => End(token => IsSession(token) && DigestOf(token) == digest);
 

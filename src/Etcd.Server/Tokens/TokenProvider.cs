@@ -49,8 +49,8 @@ internal abstract class TokenProvider : IAuthTokens
     /// <param name="session">What applying the login gave, if it has begun a session.</param>
     public virtual string? Sign(string userName, ulong authRevision, ByteString? passwordHash = null, string? session = null) => null;
 
-    /// <summary>The session of a token, also one that this member has forgotten. Null for any other kind of token.</summary>
-    public virtual Session? FindSession(string token) => null;
+    /// <summary>What names a token's session in the log, whether or not it is open. Null for any other kind of token.</summary>
+    public virtual string? FindSessionDigest(string token) => null;
 
     /// <summary>Memory of the tokens that it remembers.</summary>
     public virtual long Bytes => 0;

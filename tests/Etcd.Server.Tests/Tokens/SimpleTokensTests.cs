@@ -32,11 +32,11 @@ public sealed class SimpleTokensTests
         _tokens.Assign("alice", "session-abcdefghijklmnop", 42, 1, out string session);
         _tokens.Assign("alice", SimpleTokens.NewPrefix(), 43, 1, out string ordinary);
         string[] Valid() => Array.FindAll([earlier, session, ordinary], token => _tokens.Find(token) is not null);
-        var open = new Session("4418b5fd76c4dd7d3b763d297bce4fa6e4fc90f935a56c2a1fb78ed5f4ab61c1", IsOpenHere: true);
+        const string Digest = "4418b5fd76c4dd7d3b763d297bce4fa6e4fc90f935a56c2a1fb78ed5f4ab61c1";
 
-        Assert.Equal([open, open, null], ((string[])[session, SimpleTokens.AsGoSpellsIt(session), ordinary]).Select(_tokens.FindSession));
-        _tokens.EndSession(open.Digest);
-        Assert.Equal(open with { IsOpenHere = false }, _tokens.FindSession(session));
+        string[] spellings = [session, SimpleTokens.AsGoSpellsIt(session), ordinary];
+        Assert.Equal([Digest, Digest, null], spellings.Select(_tokens.FindSessionDigest));
+        _tokens.EndSession(Digest);
         Assert.Equal([earlier, ordinary], Valid());
         _tokens.EndSessions();
         Assert.Equal([ordinary], Valid());

@@ -91,6 +91,8 @@ export const session = {
     try {
       await ending;
     } catch (error) {
+      // With 400, no member accepts the token.
+      if ((error as ApiError).status === 400) return;
       logOutProblem = `This tab has forgotten your token, but the cluster may accept it until it expires: ${(error as Error).message}.`;
       changed.notify();
     }

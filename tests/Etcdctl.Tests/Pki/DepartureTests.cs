@@ -191,7 +191,7 @@ public sealed class DepartureTests : IDisposable
         string key = await KeyOfAsync("app");
         standby.Kill();
 
-        foreach (string[] command in (string[][])[["client", "list"], ["client", "revoke", "app", key]])
+        foreach (string[] command in (string[][])[["client", "list"], ["client", "revoke", "app", key], ["client", "remove", "app"]])
         {
             ToolResult result = await Tool.RunAsync(As("a/client", timeout: "5s"), command);
             Assert.True(result.Code == 3 && result.Error.Contains("member s does not respond", StringComparison.Ordinal), $"{result}");

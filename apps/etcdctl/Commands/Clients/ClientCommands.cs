@@ -84,15 +84,10 @@ internal static class ClientCommands
         if (!await accounts.RemoveAsync(name))
             throw new ExitException(ExitCode.Error, $"there is no client {GoString.Quote(name)}; see: etcdctl client list");
         invocation.Terminal.Out.Write($"Client {KeyText.Name(name)} removed: its certificates are no longer accepted\n");
-        var departure = new Departure(invocation, client, name, "", invocation.Terminal.Out);
+        var confirmation = new Confirmation(invocation, client);
+        var departure = new Departure(invocation, client, name, confirmation, invocation.Terminal.Out);
         await departure.RunAsync(wasAdministrator);
-        // A departure has asked every member already.
-        if (!wasAdministrator && (await KeySurvey.TakeAsync(invocation, client)).Silent.ToArray() is [_, ..] silent)
-        {
-            invocation.End(CommandOutcome.Incomplete(
-                $"not every member has confirmed that it rejects the client: {string.Join("; ", silent)}. "
-                + "A member that is cut off serves serializable reads to it until it has caught up"));
-        }
+        await confirmation.RunAsync();
         await new ArchiveWait(invocation, client).RunAsync("would bring the client back");
         invocation.Report(json => departure.WriteTo(json.Member("changed", true).Member("name", name)));
     }
@@ -106,8 +101,8 @@ internal static class ClientCommands
         invocation.ResultOutput().Write(invocation.WritesJson ? ToJson(clients, keys) : string.Concat(clients.Select(ToText)));
         if (survey.Gaps.Count > 0)
         {
-            invocation.End(CommandOutcome.Incomplete(
-                $"{(survey.HasResponse ? "a key may have been used later than shown" : "the keys are not shown")}: {survey.GapText}"));
+            string lack = survey.HasResponse ? "a key may have been used later than shown" : "the keys are not shown";
+            invocation.End(CommandOutcome.Incomplete($"{lack}: {string.Join("; ", survey.Gaps)}"));
         }
 
         string ToText(ClientAccount one) => $"{KeyText.Name(one.Role.Client)}: {one.Rights}\n"

@@ -10,16 +10,17 @@ namespace Etcdctl.Commands.Clients;
 
 /// <summary>Follows the end of an administrator's right: withdraws the invitations, and reports the keys that the administrator may still
 /// hold (docs/secure/users.md#when-an-administrator-leaves).</summary>
-/// <param name="key">The one key of the user that has ended; empty if the whole right has.</param>
 /// <param name="output">Standard error for a command whose output Go's etcdctl defines.</param>
-internal sealed class Departure(Invocation invocation, EtcdClient client, string user, string key, ByteWriter output)
+internal sealed class Departure(Invocation invocation, EtcdClient client, string user, Confirmation confirmation, ByteWriter output)
 {
     private const string Root = "root", Rotation = "etcdctl pki rotate --stolen";
 
     private ReviewResponse _review = new();
     private ClientKey[] _left = [];
 
-    private string Who => key.Length == 0 ? KeyText.Name(user) : $"the holder of {KeyText.Name(user)}'s key {key}";
+    private string Key => confirmation.Key;
+
+    private string Who => Key.Length == 0 ? KeyText.Name(user) : $"the holder of {KeyText.Name(user)}'s key {Key}";
 
     /// <summary>Runs one of Go's commands that may end a user's right. Outside a managed cluster it prints nothing more.</summary>
     public static async Task FollowAsync(Invocation invocation, EtcdClient client, string user, Func<Task> change)
@@ -28,8 +29,10 @@ internal sealed class Departure(Invocation invocation, EtcdClient client, string
         bool wasAdministrator = isManaged && await IsAdministratorAsync(invocation, client, user);
         await change();
         invocation.Terminal.Out.Flush();
-        if (isManaged)
-            await new Departure(invocation, client, user, "", invocation.Terminal.Error).RunAsync(wasAdministrator);
+        if (!isManaged)
+            return;
+        var departure = new Departure(invocation, client, user, new Confirmation(invocation, client), invocation.Terminal.Error);
+        await departure.RunAsync(wasAdministrator);
     }
 
     /// <summary>A caller without the right to ask has none for the change either, which then reports that.</summary>
@@ -52,11 +55,12 @@ internal sealed class Departure(Invocation invocation, EtcdClient client, string
         try
         {
             var accounts = new ClientAccounts(client.Auth, invocation.Interrupted);
-            if (!wasAdministrator && (await accounts.ReadKeysAsync())?.NamesAsker(user) != true)
+            wasAdministrator = wasAdministrator || (await accounts.ReadKeysAsync())?.NamesAsker(user) == true;
+            if (!wasAdministrator)
                 return;
-            _review = await client.Cluster.ReviewInvitationsAsync(new ReviewRequest { User = user, Key = key }, invocation.Interrupted);
+            _review = await client.Cluster.ReviewInvitationsAsync(new ReviewRequest { User = user, Key = Key }, invocation.Interrupted);
             ReportInvitations();
-            ReportKeys(await KeySurvey.TakeAsync(invocation, client));
+            ReportKeys(await confirmation.RunAsync());
             ReportCas();
             // No record says who has granted a role or set a password.
             output.WriteLine($"These users have the role root: {string.Join(", ", _review.Administrators.Select(KeyText.Name))}. "
@@ -98,7 +102,7 @@ internal sealed class Departure(Invocation invocation, EtcdClient client, string
     {
         ClientKey[] valid = [.. survey.Keys.Where(static one => !one.IsRevoked)];
         ClientKey[] issued =
-            [.. valid.Where(one => one.Issuers.Any(issuer => issuer.User == user && (key.Length == 0 || issuer.Key == key)))];
+            [.. valid.Where(one => one.Issuers.Any(issuer => issuer.User == user && (Key.Length == 0 || issuer.Key == Key)))];
         ClientKey[] unknown = [.. valid.Where(static one => one.HasUnknownIssuer).Except(issued)];
         _left = [.. issued, .. unknown];
         List($"Issued by {Who}, who may have kept a copy:", issued);
@@ -109,8 +113,9 @@ internal sealed class Departure(Invocation invocation, EtcdClient client, string
                 $"{Who} may still have {Plural.Of(_left.Length, "valid key")}. Give each client that needs one a new key, with "
                 + "`etcdctl client add NAME --out NEW-FOLDER`; then run the commands above"));
         }
-        if (survey.Gaps.Count > 0)
-            invocation.End(CommandOutcome.Incomplete($"not every member has confirmed the change and reported its keys: {survey.GapText}"));
+        // The confirmation has named the other gaps.
+        if (survey.Gaps.Where(confirmation.Accepts).ToArray() is [_, ..] gaps)
+            invocation.End(CommandOutcome.Incomplete($"not every member has reported its keys: {string.Join("; ", gaps)}"));
         if (survey.AcceptsUnlisted)
         {
             invocation.End(CommandOutcome.Incomplete(

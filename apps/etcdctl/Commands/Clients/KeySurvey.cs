@@ -8,40 +8,41 @@ namespace Etcdctl.Commands.Clients;
 
 /// <summary>The keys of all clients, from every member: each knows only the connections that it has had itself.</summary>
 /// <param name="Keys">By client; empty if no member has responded.</param>
-/// <param name="Gaps">For each member that has not responded, its name and the reason.</param>
-internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<string> Gaps)
+/// <param name="Gaps">The members that have not reported their keys. Each of the others has applied all earlier changes, and has
+/// closed the connections of revoked keys.</param>
+internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<Gap> Gaps)
 {
-    private const string IsEarlier = "runs an earlier release, or Go's etcd";
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     public bool HasResponse { get; private init; }
 
     /// <inheritdoc cref="KeysResponse.AcceptsUnlisted"/>
     public bool AcceptsUnlisted { get; private init; }
 
-    public string GapText => string.Join("; ", Gaps);
-
-    /// <summary>The gaps without the members that have responded, but lack the call.</summary>
-    public IEnumerable<string> Silent => Gaps.Where(static gap => !gap.EndsWith(IsEarlier, StringComparison.Ordinal));
-
     /// <param name="client">Its endpoints may be the only way to one of the members.</param>
-    public static async Task<KeySurvey> TakeAsync(Invocation invocation, EtcdClient client)
+    public static Task<KeySurvey> TakeAsync(Invocation invocation, EtcdClient client) => TakeAsync(
+        client, member => (invocation.Settings! with { Endpoints = [.. member.ClientURLs], IsLogging = false }).Create(invocation.Terminal),
+        invocation.Settings!.CommandTimeout ?? s_patience, invocation.Interrupted);
+
+    /// <param name="connect">Makes a client that calls only that member.</param>
+    /// <param name="patience">How long a member of an earlier release may take to catch up.</param>
+    public static async Task<KeySurvey> TakeAsync(
+        EtcdClient client, Func<Member, EtcdClient> connect, TimeSpan patience, CancellationToken cancellationToken)
     {
-        IList<Member> members = (await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted)).Members;
-        (KeysResponse? first, _) = await AskAsync(client, invocation.Interrupted);
-        Member[] others = [.. members.Where(member => member.ID != first?.Header.MemberId && member.ClientURLs.Count > 0)];
-        (KeysResponse? Response, string Failure)[] answers = await Task.WhenAll(others.Select(async member =>
-        {
-            using EtcdClient own =
-                (invocation.Settings! with { Endpoints = [.. member.ClientURLs], IsLogging = false }).Create(invocation.Terminal);
-            (KeysResponse? response, string failure) = await AskAsync(own, invocation.Interrupted);
-            return response is null || response.Header.MemberId == member.ID ? (response, failure) : (null, "is not at its client URL");
-        }));
+        MemberListResponse list = await client.Cluster.ListAsync(isSerializable: false, cancellationToken);
+        var earlier = new EarlierMembers(client, list, patience, cancellationToken);
+        KeysResponse? first = await TryAskAsync(client, cancellationToken);
+        (KeysResponse? Response, Gap? Gap)[] answers = await Task.WhenAll(
+            list.Members.Where(member => member.ID != first?.Header.MemberId && member.ClientURLs.Count > 0).Select(async member =>
+            {
+                using EtcdClient own = connect(member);
+                return await AskAsync(member, own.Maintenance, earlier, cancellationToken);
+            }));
         KeysResponse[] responses = [.. answers.Select(static answer => answer.Response).Prepend(first).OfType<KeysResponse>()];
         return new KeySurvey(
             [.. responses.SelectMany(static one => one.Keys).GroupBy(static key => (key.Client, key.Key)).Select(Merge)
                 .OrderBy(static key => key.Client, StringComparer.Ordinal)],
-            [.. others.Zip(answers).Where(static pair => pair.Second.Response is null)
-                .Select(static pair => $"member {KeyText.Name(pair.First.Name)} {pair.Second.Failure}")])
+            [.. answers.Select(static answer => answer.Gap).OfType<Gap>()])
         {
             HasResponse = responses.Length > 0,
             AcceptsUnlisted = responses.Any(static one => one.AcceptsUnlisted),
@@ -54,20 +55,32 @@ internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<st
         IsConnected = same.Any(static key => key.IsConnected),
     };
 
-    private static async Task<(KeysResponse? Response, string Failure)> AskAsync(EtcdClient client, CancellationToken cancellationToken)
+    /// <returns>Null after a failure. The member is then asked at its own URL, which gives the cause.</returns>
+    private static async Task<KeysResponse?> TryAskAsync(EtcdClient client, CancellationToken cancellationToken)
     {
         try
         {
-            return (await client.Maintenance.ListClientKeysAsync(cancellationToken), "");
+            return await client.Maintenance.ListClientKeysAsync(cancellationToken);
+        }
+        catch (EtcdClientException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<(KeysResponse? Response, Gap? Gap)> AskAsync(
+        Member member, MaintenanceClient own, EarlierMembers earlier, CancellationToken cancellationToken)
+    {
+        try
+        {
+            KeysResponse response = await own.ListClientKeysAsync(cancellationToken);
+            return response.Header.MemberId == member.ID ? (response, null) : (null, new Gap(member, GapCause.Elsewhere));
         }
         catch (EtcdClientException failure)
         {
-            return (null, failure.Code switch
-            {
-                StatusCode.Unimplemented => IsEarlier,
-                StatusCode.FailedPrecondition => "runs without --ca-dir",
-                _ => $"does not respond ({failure.Cause})",
-            });
+            return (null, failure.Code == StatusCode.Unimplemented
+                ? await earlier.CheckAsync(member, own, failure.Endpoint ?? member.ClientURLs[0])
+                : Gap.Of(member, failure));
         }
     }
 }

@@ -32,16 +32,11 @@ internal static class RevokeCommand
         EtcdClient client = await invocation.ConnectAsync();
         ClientKey found = await FindAsync(invocation, client, name, key);
         await ClientCommands.ManagedAsync(client.Maintenance.RevokeKeyAsync(name, key, invocation.Interrupted));
-        // A member responds only when it has closed the key's connections.
-        KeySurvey after = await KeySurvey.TakeAsync(invocation, client);
+        var confirmation = new Confirmation(invocation, client, key);
+        KeySurvey after = await confirmation.RunAsync();
         int others = after.Keys.Count(one => one.Client == name && !one.IsRevoked);
         invocation.Terminal.Out.WriteLine($"Key {key} of client {KeyText.Name(name)} revoked; valid keys left: {others}");
-        if (after.Gaps.Count > 0)
-        {
-            invocation.End(CommandOutcome.Incomplete(
-                $"not every member has confirmed that it rejects the key: {after.GapText}. Repeat this when that is fixed"));
-        }
-        var departure = new Departure(invocation, client, name, key, invocation.Terminal.Out);
+        var departure = new Departure(invocation, client, name, confirmation, invocation.Terminal.Out);
         await departure.RunAsync(found.IsAdministrator);
         await new ArchiveWait(invocation, client).RunAsync("would bring the key back");
         invocation.Report(json => departure.WriteTo(json.Member("changed", !found.IsRevoked).Member("name", name).Member("key", key)));

@@ -25,7 +25,8 @@ internal static class ContentText
             yield return $"  clients   added after that moment; repeat `etcdctl client add` for: {string.Join(", ", added)}";
         yield return $"  revision  raised to {revision} and marked compacted, so that watchers read everything again";
         string more = content.Users.Count > MostUsersShown ? $" and {content.Users.Count - MostUsersShown} more" : "";
-        string restored = data.LaterClients is { WithLaterPassword: [_, ..] } ? "roles" : "passwords and roles";
+        string restored =
+            data.LaterClients is { WithLaterPassword: [_, ..] } or { WithoutPassword: [_, ..] } ? "roles" : "passwords and roles";
         string users = content.Users.Count == 0 ? "none"
             : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the {restored} of that moment";
         yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";

@@ -34,7 +34,8 @@ public sealed class RevivedClientTests
 
         await site.FailAsync(
             "etcdutl restore before.db --config-file a/etcd.yaml",
-            "etcdctl user revoke-role ann root", $"etcdctl client revoke app {site.Read("name").Trim()}", "--revive-clients");
+            "etcdctl user revoke-role ann root", $"etcdctl client revoke app {site.Read("name").Trim()}", "etcdctl user passwd eve",
+            "--revive-clients");
         await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml --rev 2", "still lack it: \"ann\"", "keep it: \"eve\"");
         await site.StartAsync("a");
         await site.FailAsync(As("app", "get /app/k"), "revoked");
@@ -64,14 +65,18 @@ public sealed class RevivedClientTests
     {
         using var site = new Machines();
         await site.InitAsync("a", 1, "--archive-url $URL $KEY");
-        await site.RunAsync(As("a", "client add app --prefix /app/"));
+        await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "user add eve:old")} && {As("a", "put k 1")}");
         await site.StopAsync("a");
         await site.RunAsync("etcdutl restore $URL --config-file a/etcd.yaml");
         await site.StartAsync("a");
         await site.UntilAsync(As("a", "archive status"), "timeline 2\nstatus   healthy");
-        await site.RunAsync(As("a", "client remove app"));
+        await site.RunAsync($"{As("a", "client remove app")} && echo new | {As("a", "user passwd eve --interactive=false")}");
         await site.StopAsync("a");
 
-        await site.IncompleteAsync("etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "a later one lacks app");
+        await site.IncompleteAsync(
+            "etcdutl restore $URL --config-file a/etcd.yaml --timeline 1", "a later one lacks app", "`etcdctl user passwd eve`");
+        await site.IncompleteAsync("etcdutl restore $URL --config-file a/etcd.yaml --rev 2", "different passwords", "user passwd eve");
+        await site.StartAsync("a");
+        await site.FailAsync(As("a", "--user eve:old user get eve"), "authentication failed");
     }
 }

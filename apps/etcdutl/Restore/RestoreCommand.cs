@@ -36,7 +36,9 @@ internal static class RestoreCommand
         .. RestoredMember.Flags(),
         OpenArchive.PlainFlag(),
         Flag.Text(RestoreFlags.Point, "", "The point that another member was restored to, as its restore printed it"),
-        Flag.Bool(RestoreFlags.ReviveClients, value: false, "Bring back the clients and users that a managed cluster has removed since"),
+        Flag.Bool(
+            RestoreFlags.ReviveClients, value: false,
+            "Bring back the clients, users, keys, root roles and passwords that a managed cluster has ended since"),
         Flag.Bool(RestoreFlags.Copy, value: false, "Make a copy for a trial, which neither fences the original nor writes to its archive"),
         .. RestoreFlags.All(),
     ]);

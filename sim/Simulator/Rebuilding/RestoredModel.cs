@@ -52,6 +52,7 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
 
     /// <summary>In a managed cluster, what has ended after the restored moment stays ended, and the passwords and the list of
     /// certified keys are the later ones. Nothing else of the later state is restored.</summary>
+    /// <remarks>A rebuild restores the newest timeline, so no later timeline can contradict a password.</remarks>
     private static Access WithLaterRemovals(Access then, Access later, AuthView restored)
     {
         string[] ended =

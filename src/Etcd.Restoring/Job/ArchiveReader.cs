@@ -32,8 +32,9 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         try
         {
             _setup = context.Request.RevivesClients ? null : await FindSetupAsync(_plan.Timeline, cancellationToken);
-            if (_setup is not null && _setup.Stored.Header.Timeline != _plan.Timeline.Name)
-                _ownSetup = await NewestSetup.FindAsync(_plan.Timeline, [], context, cancellationToken);
+            _ownSetup = _setup is null || _setup.Stored.Header.Timeline == _plan.Timeline.Name
+                ? _setup
+                : await NewestSetup.FindAsync(_plan.Timeline, [], context, cancellationToken);
         }
         catch (KeyException noKey) when (source.Moment != new RecoveryTarget())
         {
@@ -53,7 +54,13 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         ReplayedState state = await context.Replay.RunAsync(_plan, draft.Database, source.AllowsPlain, cancellationToken);
         (ulong index, TimelineName name) = (state.Index, timeline.Name);
         (StoredContent content, LaterClients? later) =
-            draft.Close(state, _setup?.IfAfter(timeline, index), _ownSetup?.IfAfter(timeline, index));
+            draft.Close(state, _ownSetup?.IfAfter(timeline, index), _setup == _ownSetup ? null : _setup?.Content);
+        if (later is { WithoutPassword: [_, ..] users })
+        {
+            context.LeaveUndone(
+                $"timelines {name.Number} and {_setup!.Stored.Header.Timeline.Number} end with different passwords, and either may be "
+                + $"a former one, so neither is accepted. Run: {string.Join("; ", users.Select(LaterClients.SetPassword))}");
+        }
         ClientEdit? edit = later?.Checksum is { } checksum ? new(_setup!.Stored.Header.Timeline.Number, checksum) : null;
         RestorePoint point = _pinned ?? RestorePoint.After(_timelines, name.Number, index, context.Request.Bump) with { Clients = edit };
         if (point.Clients != edit)
@@ -109,6 +116,8 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         string[] revocations = LaterClients.FindRevocations(
             (used.Administrators, used.ClientRoles, used.List), (later.Administrators, later.Users, later.List));
         ended.AddRange(revocations.Select(static command => $"a later one has ended a right: run `{command}` again"));
+        ended.AddRange(LaterClients.FindFormerPasswords(used.PasswordHashes, later.PasswordHashes)
+            .Select(static command => $"a later one has another password: run `{command}` again"));
         if (later.CaPin != used.CaPin || later.PeerCaGeneration != used.PeerCaGeneration)
             ended.Add("a later one has newer CAs: run `etcdctl pki rotate` again");
         return ended.Count > 0 ? string.Join("; ", ended) : null;

@@ -12,15 +12,15 @@ internal sealed record Draft(MemberReplacement Replacement, MemberRestore Restor
     public string Database => Replacement.Draft.Database;
 
     /// <summary>Ends a replay into <see cref="Database"/>, and disposes of its state.</summary>
-    /// <param name="later">A set-up from after the replayed moment, whose removals of clients are repeated; null for none.</param>
-    /// <param name="own">Another such set-up, of the replayed timeline.</param>
-    public (StoredContent Content, LaterClients? Clients) Close(ReplayedState state, ArchivedSetup? later, ArchivedSetup? own = null)
+    /// <param name="own">See <see cref="LaterClients.Apply"/>.</param>
+    /// <param name="successor">See <see cref="LaterClients.Apply"/>.</param>
+    public (StoredContent Content, LaterClients? Clients) Close(ReplayedState state, ArchivedSetup? own, ArchivedSetup? successor = null)
     {
         (long revision, ClusterView cluster) = (state.Kv.CurrentRevision, state.Cluster.Current);
         LaterClients? clients;
         using (state)
         {
-            clients = later is null ? null : LaterClients.Apply(state.Auth, later, own);
+            clients = LaterClients.Apply(state.Auth, own, successor);
             state.Commit(); // Closing the file would not report a full disk.
         }
         // Up to etcd 3.5 the v2 store has the true members and version, and the database may not.

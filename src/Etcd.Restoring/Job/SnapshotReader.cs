@@ -39,7 +39,7 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
                 is { } state)
         {
             (v2, replayed) = (state.V2, $" {state.Index}");
-            content = draft.Close(state, later: null).Content;
+            content = draft.Close(state, own: null).Content;
         }
         else
         {
@@ -62,6 +62,7 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
         string[] revocations = LaterClients.FindRevocations(
             (restored.Administrators, restored.Roles, restored.GrantedKeys[IssuedList.RoleName]),
             (_old.Administrators, _old.Users, _old.GrantedKeys[IssuedList.RoleName]));
+        revocations = [.. revocations, .. LaterClients.FindFormerPasswords(restored.PasswordHashes, _old.PasswordHashes)];
         if (LaterClients.FindRemoved(restored.Users, restored.Roles, _old.Users, _old.Roles) is [_, ..] removed)
         {
             throw new OfflineException(
@@ -72,7 +73,7 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
         if (revocations.Length > 0)
         {
             throw new OfflineException(
-                "the snapshot would bring back keys or rights that this member's present data has revoked",
+                "the snapshot would bring back keys, rights or passwords that this member's present data has revoked",
                 "restore from the archive, which keeps them revoked. Otherwise add --revive-clients, and before clients can connect, run: "
                 + string.Join("; ", revocations));
         }

@@ -26,6 +26,9 @@ public sealed record StoredContent(
     /// <summary>The users with the role root.</summary>
     public IReadOnlyList<string> Administrators { get; init; } = [];
 
+    /// <summary>By user; empty for a user without a password.</summary>
+    public IReadOnlyDictionary<string, ByteString> PasswordHashes { get; init; } = new Dictionary<string, ByteString>();
+
     /// <summary>The first key of each permission, by role.</summary>
     public ILookup<string, string> GrantedKeys { get; init; } = Array.Empty<string>().ToLookup(static key => key);
 
@@ -35,6 +38,7 @@ public sealed record StoredContent(
     {
         try
         {
+            User[] users = RecordsIn(transaction, format, Bucket.AuthUsers, User.Parser);
             return new StoredContent(
                 ReadRevision(transaction),
                 All(transaction, Bucket.Auth, static (key, value) => key.SequenceEqual("authEnabled"u8) && value is [1]).Contains(true),
@@ -45,8 +49,10 @@ public sealed record StoredContent(
                 StoredVersions.Read(transaction).Cluster)
             {
                 Roles = NamesIn(transaction, format, Bucket.AuthRoles),
-                Administrators = [.. RecordsIn(transaction, format, Bucket.AuthUsers, User.Parser).Where(AuthView.HasRootRole)
-                    .Select(static user => user.Name.ToStringUtf8())],
+                Administrators = [.. users.Where(AuthView.HasRootRole).Select(static user => user.Name.ToStringUtf8())],
+                // Names that are not UTF-8 can decode to the same text.
+                PasswordHashes = users.DistinctBy(static user => user.Name.ToStringUtf8())
+                    .ToDictionary(static user => user.Name.ToStringUtf8(), static user => user.Password),
                 GrantedKeys = RecordsIn(transaction, format, Bucket.AuthRoles, Role.Parser)
                     .SelectMany(static role => role.KeyPermission, static (role, granted) => (role.Name, granted.Key))
                     .ToLookup(static row => row.Name.ToStringUtf8(), static row => row.Key.ToStringUtf8()),

@@ -13,6 +13,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Restoring.Job;
 using Etcd.TestKit;
 using Etcdutl.Tests.Archive;
+using Google.Protobuf;
 
 namespace Etcdutl.Tests.Recover;
 
@@ -269,10 +270,35 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         state.Auth.AddRole(Role);
         state.Auth.GrantRole("bad", Role);
 
-        var later = LaterClients.Apply(state.Auth, new ArchivedSetup { Users = { "bad" }, ClientRoles = { Role } }, new ArchivedSetup());
+        var later = LaterClients.Apply(state.Auth, own: new(), successor: new() { Users = { "bad" }, ClientRoles = { Role } })!;
 
         Assert.Equal(["bad"], later.Removed);
         Assert.False(state.Auth.Current.Roles.ContainsKey(Role));
+    }
+
+    /// <param name="own">The hash at the end of the restored timeline; null if its set-up is not after the restored moment.</param>
+    /// <param name="successor">The hash in a later timeline; null if there is none.</param>
+    [Theory]
+    [InlineData("next", null, "next")]
+    [InlineData("next", "next", "next")]
+    [InlineData("next", "restored", "next")]
+    [InlineData(null, "restored", "restored")]
+    [InlineData("next", "unknown", "")]
+    [InlineData("restored", "unknown", "")]
+    [InlineData(null, "unknown", "")]
+    public void Restore_PasswordsOfTwoTimelines_KeepsOnlyOneThatIsSurelyTheLast(string? own, string? successor, string kept)
+    {
+        using ReplayedState state = OpenWithUser("app", out _);
+        Assert.Null(state.Auth.AddUser(new() { Name = "eve", HashedPassword = Convert.ToBase64String("restored"u8) }, salt: default));
+
+        var later = LaterClients.Apply(state.Auth, SetupWith(own), SetupWith(successor))!;
+
+        Assert.Equal(kept, state.Auth.Current.Users["eve"].Password.ToStringUtf8());
+        Assert.Equal(kept == "next" ? ["eve"] : [], later.WithLaterPassword);
+        Assert.Equal(kept == "" ? ["eve"] : [], later.WithoutPassword);
+
+        static ArchivedSetup? SetupWith(string? hash) =>
+            hash is null ? null : new() { Users = { "app", "eve" }, PasswordHashes = { ["eve"] = ByteString.CopyFromUtf8(hash) } };
     }
 
     private static async Task<string> BeginOtherTimelineAsync(string folder)

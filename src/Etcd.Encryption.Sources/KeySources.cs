@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Tokens;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Encryption.Sources.Tokens;
 using Etcd.Encryption.Sources.Vault;
@@ -133,7 +134,7 @@ public sealed partial class KeySources(Func<string, string?> environment)
         KeyPath.Scheme =>
             new KeyFileSource(KeyPath.Resolve(text, environment), KeyPath.Describe(text, environment), KeyPath.CredentialIn(text)),
         VaultSource.Scheme => new VaultSource(text, environment),
-        TokenUri.Scheme => new TokenSource(TokenUri.Parse(text, environment)),
+        TokenUri.Scheme => TokenSource.Parse(text, environment),
         _ when File.Exists(text) =>
             throw Invalid.Key($"the encryption key {text} has no scheme", ShellLine.Of($"write {$"file:{text}"}")),
         // The text is not repeated: it may be the key itself.

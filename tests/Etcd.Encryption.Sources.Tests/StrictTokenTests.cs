@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Etcd.Encryption.Sources.Tokens;
+using Etcd.Cryptography.Tokens;
 
 namespace Etcd.Encryption.Sources.Tests;
 

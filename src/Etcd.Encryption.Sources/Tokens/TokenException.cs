@@ -1,7 +1,7 @@
-namespace Etcd.Encryption.Sources.Tokens;
+namespace Etcd.Cryptography.Tokens;
 
 /// <summary>The values of CK_RV that are told apart.</summary>
-internal enum TokenResult : uint
+public enum TokenResult : uint
 {
     Ok = 0, AttributeSensitive = 0x11, AttributeTypeInvalid = 0x12, EncryptedDataInvalid = 0x40, KeySizeRange = 0x62,
     KeyTypeInconsistent = 0x63, KeyFunctionNotPermitted = 0x68, MechanismInvalid = 0x70, MechanismParamInvalid = 0x71, PinIncorrect = 0xa0,
@@ -9,7 +9,7 @@ internal enum TokenResult : uint
     BufferTooSmall = 0x150, AlreadyInitialized = 0x191,
 }
 
-internal sealed class TokenException(TokenResult result) : Exception($"PKCS#11 error 0x{(uint)result:x}")
+public sealed class TokenException(TokenResult result) : Exception($"PKCS#11 error 0x{(uint)result:x}")
 {
     public TokenResult Result => result;
 }

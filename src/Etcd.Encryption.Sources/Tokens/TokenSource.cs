@@ -1,11 +1,16 @@
 using System.Text;
 using Etcd.Cryptography;
+using Etcd.Cryptography.Tokens;
+using Etcd.Encryption.Sources.Files;
+using Etcd.Foundation.Platform;
 
 namespace Etcd.Encryption.Sources.Tokens;
 
 /// <summary>An AES key that never leaves its token. A wrapped key is <c>nonce (12) | ciphertext | tag (16)</c> of AES-GCM.</summary>
-internal sealed class TokenSource(TokenUri uri) : IOperatorSource
+internal sealed class TokenSource(TokenUri uri, string module, SecretFile? pinFile) : IOperatorSource
 {
+    private const int CheckValueBytes = 3;
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>A library's login and reset affect the whole process.</summary>
@@ -14,6 +19,25 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
     private string? _rejectedPin;
 
     public string Location => uri.ToString();
+
+    public static TokenSource Parse(string text, Func<string, string?> environment)
+    {
+        const string Fix = $"write {TokenUri.Form}";
+        TokenUri uri;
+        try
+        {
+            uri = TokenUri.Parse(text);
+        }
+        catch (FormatException malformed)
+        {
+            throw Invalid.Key(malformed.Message, Fix);
+        }
+        string module = uri.Module ?? throw Invalid.Key("the pkcs11: URI has no module-path", Fix);
+        if (uri is { Label: null, Id: null })
+            throw Invalid.Key("the pkcs11: URI names no key: it has neither object nor id", Fix);
+        SecretFile? pinFile = uri.PinSource is { } path ? new(KeyPath.Resolve(path, environment), "the PIN file", "check pin-source") : null;
+        return new TokenSource(uri, module, pinFile);
+    }
 
     public string ReadKeyName() => WithKey(static key => key.Name, CancellationToken.None);
 
@@ -34,9 +58,9 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
 
     public void Review(IEnumerable<string> dataDirectories, Action<string, string> warn)
     {
-        if (uri.HasPinValue)
+        if (uri.PinValue is not null)
             warn($"the PIN of {uri} is in the settings, where others may read it", "replace pin-value=PIN with pin-source=FILE");
-        uri.PinFile?.WarnIfExposed(dataDirectories, warn);
+        pinFile?.WarnIfExposed(dataDirectories, warn);
     }
 
     public void Dispose()
@@ -74,7 +98,9 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
         Cryptoki? library = null;
         try
         {
-            library = Cryptoki.Load(uri.Module);
+            if (!Os.IsUnix)
+                throw Invalid.Key("pkcs11: keys are not supported on Windows", "use file: or vault:");
+            library = Cryptoki.Load(module);
             library.Initialize();
             (nuint slot, string token) = FindToken(library);
             nuint session = library.OpenSession(slot);
@@ -87,6 +113,11 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
             {
                 library.CloseSession(session);
             }
+        }
+        catch (DllNotFoundException missing)
+        {
+            throw Invalid.Key(
+                missing.Message, "set module-path to the library of the token's maker, such as /usr/lib/softhsm/libsofthsm2.so");
         }
         catch (TokenException failure)
         {
@@ -103,9 +134,9 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
 
     private (nuint Slot, string Label) FindToken(Cryptoki library)
     {
-        List<(nuint Slot, string Label, string Serial)> all = library.ListTokens();
+        List<Token> all = library.ListTokens();
         string labels = string.Join(", ", all.Select(static token => token.Label).Order(StringComparer.Ordinal));
-        List<(nuint Slot, string Label, string Serial)> matching =
+        List<Token> matching =
             all.FindAll(token => (uri.Token ?? token.Label) == token.Label && (uri.Serial ?? token.Serial) == token.Serial);
         // Some libraries look for tokens only when they are initialized.
         if (matching.Count == 0)
@@ -114,15 +145,15 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
         {
             [var only] => (only.Slot, only.Label),
             [] when all.Count == 0 => throw new KeyException(
-                KeyError.Unavailable, $"{uri.Module} sees no token", "connect the token, and check that this user may use it"),
-            [] => throw Invalid.Key($"the token of {uri} is not among those of {uri.Module}: {labels}", "correct token=, or connect it"),
+                KeyError.Unavailable, $"{module} sees no token", "connect the token, and check that this user may use it"),
+            [] => throw Invalid.Key($"the token of {uri} is not among those of {module}: {labels}", "correct token=, or connect it"),
             _ => throw Invalid.Key($"several tokens match {uri}: {labels}", "choose one with token= or serial="),
         };
     }
 
     private void LogIn(Cryptoki library, nuint session)
     {
-        if (uri.ReadPin() is not { } pin)
+        if ((pinFile?.ReadText() ?? uri.PinValue) is not { } pin)
             return;
         // A member checks its key regularly, and a token locks after a few wrong PINs.
         if (pin == _rejectedPin || pin.Length == 0)
@@ -140,18 +171,19 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
 
     private OpenKey FindKey(Cryptoki library, nuint session, string token)
     {
-        nuint key = library.FindSecretKeys(session, uri.Label is { } label ? Encoding.UTF8.GetBytes(label) : null, uri.Id) switch
+        byte[]? label = uri.Label is null ? null : Encoding.UTF8.GetBytes(uri.Label);
+        nuint key = library.FindKeys(session, KeyClass.Secret, label, uri.Id) switch
         {
             [var only] => only,
-            [] when uri.PinFile is null && !uri.HasPinValue => throw new TokenException(TokenResult.NotLoggedIn),
+            [] when uri is { PinSource: null, PinValue: null } => throw new TokenException(TokenResult.NotLoggedIn),
             [] => throw Invalid.Key(
                 $"there is no secret key {uri}",
-                $"check the name; for a first key, run pkcs11-tool --module {uri.Module} --token-label '{token}' --login --keygen "
+                $"check the name; for a first key, run pkcs11-tool --module {module} --token-label '{token}' --login --keygen "
                 + $"--key-type AES:32 --label '{uri.Label ?? "etcd"}' --sensitive --private"),
             _ => throw Invalid.Key($"several keys match {uri}", "choose one with id="),
         };
         // Labels can be equal for different keys, and differ for copies of one.
-        string name = library.ReadCheckValue(session, key) is { Length: > 0 } check
+        string name = library.Read(session, key, KeyField.CheckValue) is { Length: CheckValueBytes } check
             ? $"{TokenUri.Scheme}kcv={Convert.ToHexStringLower(check)}"
             : Location;
         return new OpenKey(library, session, key, name);

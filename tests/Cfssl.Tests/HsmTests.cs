@@ -61,6 +61,14 @@ public sealed class HsmTests : IDisposable
     }
 
     [Fact]
+    public void GenCert_UriWithAnId_TakesThatKey()
+    {
+        string uri = $"pkcs11:token=ours;id=%03;type=private?module-path={_module}&pin-value={Pin}";
+        ToolResult result = Cfssl(["gencert", "-ca", P("rsa.pem"), "-ca-key", uri, P("leaf.json")]).Succeeded();
+        Verify("rsa", CertificateFields.Member(result.Output, "cert"));
+    }
+
+    [Fact]
     public void Serve_CaKeyInToken_Signs()
     {
         // The server of this test inherits the variable that SoftHSM reads.
@@ -83,6 +91,7 @@ public sealed class HsmTests : IDisposable
     [InlineData("-pkcs11-module MODULE -pkcs11-token ours -pkcs11-label rsa -pkcs11-pin 4711", "doesn't match")]
     [InlineData("-ca-key pkcs11:token=ours;object=ec", "-pkcs11-module")]
     [InlineData("-ca-key pkcs11:nonsense", "module-path")]
+    [InlineData("-ca-key pkcs11:token=ours;serial=1;object=ec?module-path=MODULE&pin-value=4711", "serial number")]
     public void GenCert_TokenTrouble_SaysWhatToDo(string flags, string expected)
     {
         ToolResult result = Cfssl(["gencert", "-ca", P("ec.pem"), .. flags.Replace("MODULE", _module, StringComparison.Ordinal).Split(' '), P("leaf.json")]);

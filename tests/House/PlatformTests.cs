@@ -11,14 +11,13 @@ public sealed class PlatformTests
     /// <summary>They bind OpenSSL, a PKCS#11 module or SQLite, and ask first whether that library is there.</summary>
     private static readonly string[] s_bindings =
     [
-        "apps/cfssl/Hsm/TokenSession.cs",
         "apps/cfssl/Store/SystemSqlite.cs",
         "src/Etcd.Cryptography/Aes256Gcm.cs",
         "src/Etcd.Cryptography/Certificates/TlsContexts.cs",
         "src/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
         "src/Etcd.Cryptography/OpenSslKey.cs",
         "src/Etcd.Cryptography/OpenSslLibrary.cs",
-        "src/Etcd.Encryption.Sources/Tokens/Cryptoki.cs",
+        "src/Etcd.Cryptography/Tokens/Cryptoki.cs",
         "src/Etcd.Tls/OpenSsl/LibProvider.cs",
         "src/Etcd.Tls/OpenSsl/LibSsl.cs",
     ];

@@ -1,3 +1,4 @@
+using Etcd.Cryptography.Tokens;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 
@@ -5,47 +6,47 @@ namespace Cfssl.Hsm;
 
 /// <summary>Where a key in a token is: the four <c>-pkcs11-*</c> flags, or a <c>pkcs11:</c> URI (RFC 7512) as <c>-ca-key</c>.</summary>
 /// <param name="Module">Path of the PKCS#11 library.</param>
-/// <param name="Token">Label of the token; empty for the only one there is.</param>
-/// <param name="KeyLabel">Label of the key; empty for the only one in the token.</param>
+/// <param name="Token">Label of the token; null for the only one there is.</param>
+/// <param name="KeyLabel">Label of the key; null for the only one in the token.</param>
 /// <param name="Pin">The user's PIN; empty to try without logging in.</param>
-internal sealed record TokenAddress(string Module, string Token, string KeyLabel, string Pin)
+internal sealed record TokenAddress(string Module, string? Token, string? KeyLabel, string Pin)
 {
-    private const string Scheme = "pkcs11:";
+    public string? Serial { get; private init; }
+
+    public byte[]? KeyId { get; private init; }
 
     /// <summary>The address that the options name; null if the CA key is not in a token.</summary>
     /// <exception cref="PkiException">The address is incomplete.</exception>
     public static TokenAddress? Of(CfsslOptions options)
     {
-        TokenAddress? address = options.CaKey.StartsWith(Scheme, StringComparison.Ordinal) ? ParseUri(options.CaKey[Scheme.Length..])
-            : options.Pkcs11Module.Length > 0 ? new TokenAddress("", "", "", "")
-            : null;
-        if (address is null)
+        TokenUri? uri = options.CaKey.StartsWith(TokenUri.Scheme, StringComparison.Ordinal) ? ParseUri(options.CaKey) : null;
+        if (uri is null && options.Pkcs11Module.Length == 0)
             return null;
-        address = new TokenAddress(
-            FirstNonEmpty(address.Module, options.Pkcs11Module),
-            FirstNonEmpty(address.Token, options.Pkcs11Token),
-            FirstNonEmpty(address.KeyLabel, options.Pkcs11Label),
-            FirstNonEmpty(address.Pin, ReadPin(options.Pkcs11Pin)));
-        return address.Module.Length > 0 ? address : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable)
-            .WithCure("name the token's library with -pkcs11-module, for example /usr/lib/softhsm/libsofthsm2.so");
+        string module = uri?.Module ?? NullIfEmpty(options.Pkcs11Module)
+            ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable)
+                .WithCure("name the token's library with -pkcs11-module, for example /usr/lib/softhsm/libsofthsm2.so");
+        string? pin = uri?.PinSource is { } source
+            ? NullIfEmpty(ReadPin(source.Contains(':', StringComparison.Ordinal) ? source : "file:" + source))
+            : uri?.PinValue;
+        return new TokenAddress(
+            module, uri?.Token ?? NullIfEmpty(options.Pkcs11Token), uri?.Label ?? NullIfEmpty(options.Pkcs11Label),
+            pin ?? ReadPin(options.Pkcs11Pin))
+        {
+            Serial = uri?.Serial,
+            KeyId = uri?.Id,
+        };
     }
 
-    private static TokenAddress ParseUri(string uri)
+    private static TokenUri ParseUri(string text)
     {
-        var parts = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string part in uri.Split([';', '?', '&'], StringSplitOptions.RemoveEmptyEntries))
+        try
         {
-            int equals = part.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0)
-                throw new PkiException(
-                    PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"invalid PKCS#11 URI part \"{part}\"",
-                    "write pkcs11:token=NAME;object=KEY?module-path=LIBRARY&pin-source=file:PATH");
-            parts[part[..equals]] = Uri.UnescapeDataString(part[(equals + 1)..]);
+            return TokenUri.Parse(text);
         }
-        string pin = parts.TryGetValue("pin-source", out string? source) ? ReadPin(source.Contains(':', StringComparison.Ordinal) ? source : "file:" + source)
-            : parts.GetValueOrDefault("pin-value", "");
-        return new TokenAddress(
-            parts.GetValueOrDefault("module-path", ""), parts.GetValueOrDefault("token", ""), parts.GetValueOrDefault("object", ""), pin);
+        catch (FormatException malformed)
+        {
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, malformed.Message, $"write {TokenUri.Form}");
+        }
     }
 
     // A PIN on the command line is visible to everyone on the machine, so it may also come from a file or a variable.
@@ -54,5 +55,5 @@ internal sealed record TokenAddress(string Module, string Token, string KeyLabel
             : pin.StartsWith("env:", StringComparison.Ordinal) ? Environment.GetEnvironmentVariable(pin["env:".Length..]) ?? ""
             : pin;
 
-    private static string FirstNonEmpty(string one, string other) => one.Length > 0 ? one : other;
+    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }

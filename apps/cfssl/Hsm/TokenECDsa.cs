@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Net.Pkcs11Interop.Common;
+using Etcd.Cryptography.Tokens;
 
 namespace Cfssl.Hsm;
 
@@ -26,7 +26,7 @@ internal sealed class TokenECDsa : ECDsa
     }
 
     /// <summary>The token returns the two halves of the signature side by side, which is what the framework expects.</summary>
-    public override byte[] SignHash(byte[] hash) => _session.Sign(CKM.CKM_ECDSA, hash);
+    public override byte[] SignHash(byte[] hash) => _session.Sign(Mechanism.Ecdsa, hash);
 
     public override bool VerifyHash(byte[] hash, byte[] signature)
     {

@@ -1,15 +1,17 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Tokens;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
-using Net.Pkcs11Interop.Common;
 
 namespace Cfssl.Hsm;
 
 /// <summary>Makes a <see cref="PrivateKey"/> of a key in a token.</summary>
 internal static class TokenKey
 {
+    private const byte Rsa = 0, EllipticCurve = 3; // The values of CK_KEY_TYPE.
+
     /// <param name="address">Where the key is.</param>
     /// <param name="certificate">Its certificate, for tokens that keep no public key; null if there is none yet.</param>
     /// <exception cref="PkiException">2500: no such key, or its public half is nowhere.</exception>
@@ -18,11 +20,11 @@ internal static class TokenKey
         TokenSession session = TokenSession.Open(address);
         try
         {
-            byte[] keyType = session.Attribute(CKA.CKA_KEY_TYPE) ?? [];
+            byte[] keyType = session.Attribute(KeyField.KeyType) ?? [];
             return keyType switch
             {
-                [(byte)CKK.CKK_RSA, ..] => new PrivateKey(new TokenRsa(session, RsaKey(session, certificate))),
-                [(byte)CKK.CKK_EC, ..] => EcKey(session, certificate),
+                [Rsa, ..] => new PrivateKey(new TokenRsa(session, RsaKey(session, certificate))),
+                [EllipticCurve, ..] => EcKey(session, certificate),
                 _ => throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.NotRsaOrEcc),
             };
         }
@@ -35,7 +37,7 @@ internal static class TokenKey
 
     private static RSAParameters RsaKey(TokenSession session, X509Certificate2? certificate)
     {
-        if (session.Attribute(CKA.CKA_MODULUS) is { } modulus && session.Attribute(CKA.CKA_PUBLIC_EXPONENT) is { } exponent)
+        if (session.Attribute(KeyField.Modulus) is { } modulus && session.Attribute(KeyField.PublicExponent) is { } exponent)
             return new RSAParameters { Modulus = Trim(modulus), Exponent = Trim(exponent) };
         using RSA? fromCertificate = certificate?.GetRSAPublicKey();
         return fromCertificate?.ExportParameters(includePrivateParameters: false) ?? throw NoPublicKey();
@@ -43,7 +45,7 @@ internal static class TokenKey
 
     private static PrivateKey EcKey(TokenSession session, X509Certificate2? certificate)
     {
-        if (session.Attribute(CKA.CKA_EC_PARAMS) is { } curve && session.Attribute(CKA.CKA_EC_POINT) is { } point)
+        if (session.Attribute(KeyField.Curve) is { } curve && session.Attribute(KeyField.Point) is { } point)
             return Wrap(session, ReadPoint(curve, point));
         using ECDsa? fromCertificate = certificate?.GetECDsaPublicKey();
         return fromCertificate is null ? throw NoPublicKey() : Wrap(session, fromCertificate.ExportParameters(includePrivateParameters: false));

@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
-using Net.Pkcs11Interop.Common;
+using Etcd.Cryptography.Tokens;
 
 namespace Cfssl.Hsm;
 
@@ -37,7 +37,7 @@ internal sealed class TokenRsa : RSA
             }
             digestInfo.WriteOctetString(hash);
         }
-        return _session.Sign(CKM.CKM_RSA_PKCS, digestInfo.Encode());
+        return _session.Sign(Mechanism.RsaPkcs1, digestInfo.Encode());
     }
 
     protected override void Dispose(bool disposing)

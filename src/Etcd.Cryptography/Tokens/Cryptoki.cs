@@ -198,7 +198,11 @@ public sealed unsafe class Cryptoki
 }
 
 /// <summary>A token that has a label, and so is initialized.</summary>
-public sealed record Token(nuint Slot, string Label, string Serial);
+public sealed record Token(nuint Slot, string Label, string Serial)
+{
+    /// <summary>Null matches anything.</summary>
+    public bool Matches(string? label, string? serial) => (label ?? Label) == Label && (serial ?? Serial) == Serial;
+}
 
 /// <summary>The values of CK_OBJECT_CLASS.</summary>
 public enum KeyClass { Public = 2, Private = 3, Secret = 4 }

@@ -136,8 +136,7 @@ internal sealed class TokenSource(TokenUri uri, string module, SecretFile? pinFi
     {
         List<Token> all = library.ListTokens();
         string labels = string.Join(", ", all.Select(static token => token.Label).Order(StringComparer.Ordinal));
-        List<Token> matching =
-            all.FindAll(token => (uri.Token ?? token.Label) == token.Label && (uri.Serial ?? token.Serial) == token.Serial);
+        List<Token> matching = all.FindAll(token => token.Matches(uri.Token, uri.Serial));
         // Some libraries look for tokens only when they are initialized.
         if (matching.Count == 0)
             library.Reset();

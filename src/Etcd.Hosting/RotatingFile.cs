@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.IO.Compression;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 
 namespace Etcd.Hosting;
@@ -9,18 +9,20 @@ namespace Etcd.Hosting;
 /// <remarks>Written by one thread at a time. A write is never split: it is a whole line.</remarks>
 internal sealed class RotatingFile : SequentialStream
 {
-    private const string TimeFormat = "yyyy-MM-dd'T'HH-mm-ss.fff";
+    private const string Gzip = ".gz";
     private const long Megabyte = 1024 * 1024;
 
     private readonly string _path;
     private readonly LogRotation _rotation;
     private readonly TimeProvider _clock;
+    private readonly RotatedFiles _rotated;
     private FileStream _file;
 
     /// <exception cref="IOException">The file cannot be opened.</exception>
     public RotatingFile(string path, LogRotation rotation, TimeProvider clock)
     {
         (_path, _rotation, _clock) = (Path.GetFullPath(path), rotation, clock);
+        _rotated = new RotatedFiles(RealFileSystem.Instance, _path, rotation.MaxAgeDays, rotation.MaxBackups) { Suffix = Gzip };
         _file = LogSetup.OpenFile(_path);
     }
 
@@ -51,16 +53,15 @@ internal sealed class RotatingFile : SequentialStream
     private void Rotate()
     {
         DateTimeOffset now = _rotation.LocalTime ? _clock.GetLocalNow() : _clock.GetUtcNow();
-        string aside = $"{Stem}-{now.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(_path)}";
         FileStream? next = null;
         try
         {
-            File.Move(_path, aside, overwrite: true);
+            string aside = _rotated.Add(now);
             next = CreateLike(aside, _path, FileOpenMode.OpenOrCreate);
             _file.Dispose(); // Windows would keep others from reading and deleting it.
             if (_rotation.Compress)
                 Compress(aside);
-            RemoveOld(now);
+            _rotated.RemoveOld(now);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -70,8 +71,6 @@ internal sealed class RotatingFile : SequentialStream
         _file.Dispose();
         _file = next;
     }
-
-    private string Stem => Path.Combine(Path.GetDirectoryName(_path)!, Path.GetFileNameWithoutExtension(_path));
 
     /// <summary>Opens a new file with the owner, group, mode and ACL of <paramref name="model"/>.</summary>
     private static FileStream CreateLike(string model, string path, FileOpenMode mode)
@@ -93,36 +92,8 @@ internal sealed class RotatingFile : SequentialStream
     private static void Compress(string path)
     {
         using (FileStream source = File.OpenRead(path))
-        using (var target = new GZipStream(CreateLike(path, path + ".gz", FileOpenMode.Truncate), CompressionLevel.Optimal))
+        using (var target = new GZipStream(CreateLike(path, path + Gzip, FileOpenMode.Truncate), CompressionLevel.Optimal))
             source.CopyTo(target);
         File.Delete(path);
-    }
-
-    private void RemoveOld(DateTimeOffset now)
-    {
-        // Newest first: the names sort by time.
-        (string Path, DateTimeOffset Time)[] old = [.. Backups().OrderByDescending(static backup => backup.Time)];
-        for (int i = 0; i < old.Length; i++)
-        {
-            bool isTooMany = _rotation.MaxBackups > 0 && i >= _rotation.MaxBackups;
-            bool isTooOld = _rotation.MaxAgeDays > 0 && now - old[i].Time > TimeSpan.FromDays(_rotation.MaxAgeDays);
-            if (isTooMany || isTooOld)
-                File.Delete(old[i].Path);
-        }
-    }
-
-    private IEnumerable<(string Path, DateTimeOffset Time)> Backups()
-    {
-        string prefix = Stem + "-", extension = Path.GetExtension(_path);
-        DateTimeStyles zone = _rotation.LocalTime ? DateTimeStyles.AssumeLocal : DateTimeStyles.AssumeUniversal;
-        foreach (string path in Directory.EnumerateFiles(Path.GetDirectoryName(_path)!))
-        {
-            string name = path.EndsWith(".gz", StringComparison.Ordinal) ? path[..^3] : path;
-            if (name.StartsWith(prefix, StringComparison.Ordinal) && name.EndsWith(extension, StringComparison.Ordinal)
-                && DateTimeOffset.TryParseExact(name[prefix.Length..^extension.Length], TimeFormat, CultureInfo.InvariantCulture, zone, out DateTimeOffset time))
-            {
-                yield return (path, time);
-            }
-        }
     }
 }

@@ -41,6 +41,14 @@ public sealed class RotatingFileTests : IDisposable
         Assert.Equal(["etcd-2026-01-02T00-00-00.000.log", "etcd-2026-01-03T00-00-00.000.log", "etcd.log"], Files());
     }
 
+    [Fact]
+    public void Write_AfterTheClockWasSetBack_ReplacesNoFile()
+    {
+        File.WriteAllText(_folder.Combine("etcd-2026-01-01T00-00-00.000.log"), "earlier");
+        Write(new LogRotation(MaxMegabytes: 1, MaxAgeDays: 0, MaxBackups: 0, LocalTime: false, Compress: false), lines: 3);
+        Assert.Equal(["etcd-2026-01-01T00-00-00.000.log", "etcd-2026-01-01T00-00-00.001.log", "etcd.log"], Files());
+    }
+
     [Theory, SystemTest]
     [InlineData(false)]
     [InlineData(true)]

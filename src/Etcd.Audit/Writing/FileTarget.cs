@@ -10,9 +10,9 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
 
     private static readonly TimeSpan s_rotationRetry = TimeSpan.FromMinutes(1);
 
-    private readonly RotatedFiles _rotated = new(files, options, clock, log);
+    private readonly RotatedFiles _rotated = new(files, options.Path, options.MaxAgeDays, options.MaxBackups);
     private long _length, _renameFailedAt;
-    private volatile string? _renameProblem, _rightsProblem;
+    private volatile string? _renameProblem, _deleteProblem, _rightsProblem;
 
     /// <summary>The file that another program has moved or deleted, until the next one has its rights.</summary>
     private IFile? _moved;
@@ -24,7 +24,7 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
         && (_renameProblem is null || clock.GetElapsedTime(_renameFailedAt) >= s_rotationRetry);
 
     /// <summary>Any thread.</summary>
-    public string? RotationProblem => _renameProblem ?? _rotated.Problem;
+    public string? RotationProblem => _renameProblem ?? _deleteProblem;
 
     /// <summary>Any thread.</summary>
     public string? RightsProblem => _rightsProblem;
@@ -97,7 +97,7 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
     {
         try
         {
-            _rotated.Add();
+            _rotated.Add(clock.GetUtcNow());
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
@@ -106,11 +106,24 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
             (_renameProblem, _renameFailedAt) = ($"cannot rename it: {problem.Message}", clock.GetTimestamp());
             return;
         }
+        RemoveOld();
         Close();
         (_length, _renameProblem) = (0, null);
     }
 
-    public void RemoveOld() => _rotated.RemoveOld();
+    public void RemoveOld()
+    {
+        try
+        {
+            _rotated.RemoveOld(clock.GetUtcNow());
+            _deleteProblem = null;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            log.Warn("failed to delete old audit logs", ("folder", Folder), ("error", problem.Message));
+            _deleteProblem = $"cannot delete old files: {problem.Message}";
+        }
+    }
 
     public void Dispose()
     {
@@ -142,7 +155,7 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
     {
         try
         {
-            using IFile? last = _moved ?? _rotated.OpenNewest();
+            using IFile? last = _moved ?? (_rotated.FindNewest() is { } newest ? files.OpenFile(newest, FileOpenMode.Read) : null);
             _moved = null;
             if (last is not null)
                 file.CopyRightsOf(last);

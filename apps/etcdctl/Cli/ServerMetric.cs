@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Net.Security;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Cryptography.Certificates;
+using Etcd.Doctor.Facts;
 using Etcd.Foundation.Files;
 using Etcd.Networking.Dialling;
 using Etcd.Protocol.Monitoring;
@@ -22,31 +22,25 @@ internal sealed class ServerMetric(string name)
     public async Task<double?> ReadAsync(
         string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, EtcdClient? client, CancellationToken cancellationToken)
     {
-        string page = await ReadPageAsync(endpoint, tls, terminal, client, cancellationToken) ?? "";
-        foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
-        {
-            if (line.StartsWith(name)
-                && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
-                return value;
-        }
-        return null;
+        MetricSamples page = await ReadPageAsync(endpoint, tls, terminal, client, cancellationToken);
+        return page.All(name) is [var first, ..] ? first.Value : null;
     }
 
     /// <param name="client">Asks over gRPC if the endpoint does not serve the page.</param>
-    /// <returns>Null if the endpoint is a unix socket, and the client cannot ask.</returns>
+    /// <returns>Empty if the endpoint is a unix socket, and the client cannot ask.</returns>
     /// <exception cref="ExitException">The page cannot be read.</exception>
-    public static async Task<string?> ReadPageAsync(
+    public static async Task<MetricSamples> ReadPageAsync(
         string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, EtcdClient? client, CancellationToken cancellationToken)
     {
         try
         {
-            return await GetAsync(endpoint, "/metrics", tls, terminal, cancellationToken)
-                ?? await AskAsync(endpoint, client, cancellationToken);
+            return MetricSamples.Parse(await GetAsync(endpoint, "/metrics", tls, terminal, cancellationToken)
+                ?? await AskAsync(endpoint, client, cancellationToken));
         }
         catch (ExitException)
         {
             if (await AskAsync(endpoint, client, cancellationToken) is { } page)
-                return page;
+                return MetricSamples.Parse(page);
             throw;
         }
     }

@@ -1,8 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.RegularExpressions;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Doctor.Facts;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -13,7 +14,7 @@ using Etcdctl.Globals;
 namespace Etcdctl.Pki;
 
 /// <summary>Asks the members which clients have not switched to the new CA of a rotation.</summary>
-internal static partial class OldCallers
+internal static class OldCallers
 {
     /// <returns>One warning for each such client, and for each member that cannot tell.</returns>
     public static async Task<IReadOnlyList<string>> FindAsync(Invocation invocation, ClusterLayout layout)
@@ -38,15 +39,15 @@ internal static partial class OldCallers
             using var client = new EtcdClient(
                 new EtcdClientOptions { Endpoints = [endpoint], Tls = tls, Proxy = ClientSettings.ProxyOf(invocation.Terminal) });
             // This very connection is listed, so a member without any such line does not keep the list.
-            MatchCollection callers = Caller().Matches(
-                await ServerMetric.ReadPageAsync(endpoint, tls, invocation.Terminal, client, limit.Token) ?? "");
-            if (callers.Count > 0)
+            MetricSamples page = await ServerMetric.ReadPageAsync(endpoint, tls, invocation.Terminal, client, limit.Token);
+            MetricSample[] callers = [.. page.All("etcd_tls_caller_info").Where(static caller => caller.Label("side") == "client")];
+            if (callers.Length > 0)
             {
-                return [.. callers.Select(static caller => caller.Groups)
+                return [.. callers
                     .Where(caller =>
-                        caller["issuer"].Value != newCa && !caller["issuer"].Value.StartsWith("etcd peer CA", StringComparison.Ordinal))
-                    .Select(static caller => $"\"{caller["name"].Value}\" at {caller["address"].Value} still uses a certificate from "
-                        + $"\"{caller["issuer"].Value}\": give it the new one and restart it "
+                        caller.Label("issuer") != newCa && !caller.Label("issuer").StartsWith("etcd peer CA", StringComparison.Ordinal))
+                    .Select(static caller => $"{GoString.Quote(caller.Label("common_name"))} at {caller.Label("address")} still uses a "
+                        + $"certificate from {GoString.Quote(caller.Label("issuer"))}: give it the new one and restart it "
                         + "before the members get the ca.pem of stage 3")];
             }
             problem = "it does not list its callers (Go's etcd does not)";
@@ -58,9 +59,4 @@ internal static partial class OldCallers
         }
         return [$"cannot tell which callers of {endpoint} still use the old CA: {problem}. --endpoints names other addresses"];
     }
-
-    [GeneratedRegex(
-        """^etcd_tls_caller_info\{address="(?<address>[^"]*)",common_name="(?<name>[^"]*)",issuer="(?<issuer>[^"]*)",side="client"\}""",
-        RegexOptions.Multiline, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex Caller();
 }

@@ -35,7 +35,8 @@ internal sealed class TokenSource(TokenUri uri, string module, SecretFile? pinFi
         string module = uri.Module ?? throw Invalid.Key("the pkcs11: URI has no module-path", Fix);
         if (uri is { Label: null, Id: null })
             throw Invalid.Key("the pkcs11: URI names no key: it has neither object nor id", Fix);
-        SecretFile? pinFile = uri.PinSource is { } path ? new(KeyPath.Resolve(path, environment), "the PIN file", "check pin-source") : null;
+        SecretFile? pinFile =
+            uri.PinSource is { } path ? new(KeyPath.Resolve(path, environment), "the PIN file", "check pin-source") : null;
         return new TokenSource(uri, module, pinFile);
     }
 

@@ -37,8 +37,6 @@ internal sealed class ManagedMember
         var upkeep = new ListUpkeep(member, keeper, list, Gate, _visits);
         CertificateHealth.Declare(
             member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
-        CertificateHealth.DeclareChain(
-            member.Health, keeper, () => member.Cluster.Current.Members.FirstOrDefault(other => member.LacksCompanyRoot(other.Id))?.Name);
         jobs.Every(lifetime, ListUpkeep.Interval, "list of certified keys", upkeep.RunOnceAsync);
     }
 

@@ -105,9 +105,6 @@ public interface IMember
     /// <summary>Whether another member ran with <c>--seal-keys</c> when it last responded.</summary>
     bool HasPeerThatSealsKeys { get; }
 
-    /// <summary>Whether another member is known to run a release without support for a company's root.</summary>
-    bool LacksCompanyRoot(ulong memberId);
-
     /// <summary>Whether some member ran Go's etcd when it last responded.</summary>
     bool HasGoMember { get; }
 

@@ -488,8 +488,6 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool HasPeerThatSealsKeys => _capabilities.AnyHas(Feature.SealsKeys);
 
-    public bool LacksCompanyRoot(ulong memberId) => _capabilities.Supports(memberId, Feature.CompanyRoot) == false;
-
     public PeerCondition ConditionOf(ulong memberId) =>
         memberId == MemberId ? new(TimeSpan.MaxValue, IsOurs: true) : new(_network.ConnectedFor(memberId), _capabilities.IsOurs(memberId));
 

@@ -12,18 +12,6 @@ public sealed class ArchiveTests
         static facts => Assert.True(Diagnosis.Of(facts, []).IsHealthy));
 
     [Theory]
-    [InlineData("etcd_archive_failing_jobs 1\n")]
-    [InlineData("etcd_archive_lag_seconds 600\n")]
-    [InlineData("etcd_archive_last_proof_failed 1\n")]
-    [InlineData("etcd_archive_proof_overdue 1\n")]
-    public void Archive_OfAMemberWithoutHealthChecksHasAFault_IsOneFinding(string metric)
-    {
-        Finding finding = Archiving("", metric, null).OnlyFinding();
-        Assert.Equal("the archive has a problem on member m2", finding.What);
-        Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 archive status", finding.Command);
-    }
-
-    [Theory]
     [InlineData(200, "member m2 does not follow the archive, which other members keep current")]
     [InlineData(100, "member m2 has an archive that lags")]
     public void Archive_LagsForOneMember_IsComparedWithTheOthers(int othersNewest, string expected)

@@ -87,10 +87,6 @@ public sealed class SecurityTests
         StringComparison.Ordinal);
 
     [Fact]
-    public void PostQuantum_EarlierRelease_IsNotChecked() =>
-        Assert.Equal(Outcome.NotChecked, Item(With(static r => r.Client.ClearAcceptsPostQuantum()), "post-quantum").Outcome);
-
-    [Fact]
     public void Report_GoodCluster_PassesAllThatMembersCanKnow()
     {
         SecurityReport report = With(static _ => { });

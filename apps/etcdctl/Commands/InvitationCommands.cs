@@ -3,7 +3,6 @@ using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
-using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Clients;
 
@@ -32,7 +31,6 @@ internal static class InvitationCommands
             Short = "Cancels all unused tokens for a name",
             Long = """
                 Cancels all unused tokens for this name. It succeeds if there is none, and does not remove a member that has joined.
-                Exit code 1 if a member runs an earlier release, which would still accept the tokens.
                 """,
             Run = WithdrawAsync,
             CheckArguments = static arguments => arguments.Count == 1 ? null : "give the name that was invited",
@@ -56,37 +54,11 @@ internal static class InvitationCommands
         invocation.RequireSimpleOrJson();
         string name = invocation.Arguments[0];
         EtcdClient client = await invocation.ConnectAsync();
-        IList<Member> members = (await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted)).Members;
         IList<IssuedInvitation> withdrawn = await ExplainAsync(client.Cluster.WithdrawInvitationsAsync(name, invocation.Interrupted));
         invocation.Terminal.Out.WriteLine(withdrawn.Count > 0
             ? $"Withdrew {Plural.Of(withdrawn.Count, "invitation")} for {name}"
-            : $"There is no open invitation for {name}. If its token was used, `etcdctl member list` shows the member. "
-                + "A token that a release up to sharp.4 has made is not recorded, and works until it expires.");
+            : $"There is no open invitation for {name}. If its token was used, `etcdctl member list` shows the member.");
         invocation.Report(json => Write(json.Member("changed", withdrawn.Count > 0), withdrawn));
-        bool?[] knows = await Task.WhenAll(members.Select(member => KnowsWithdrawalsAsync(invocation, member)));
-        foreach (Member silent in members.Where((_, i) => knows[i] is null))
-        {
-            invocation.Terminal.Error.WriteLine($"warning: {KeyText.Name(silent.Name)} does not respond. "
-                + "If it runs a release up to sharp.4, it accepts a withdrawn token.");
-        }
-        if (members.Where((_, i) => knows[i] == false).Select(static one => KeyText.Name(one.Name)).ToArray() is [_, ..] earlier)
-        {
-            throw new ExitException(
-                ExitCode.Error,
-                $"these members do not know of withdrawals, and may accept a token until it expires: {string.Join(", ", earlier)}; "
-                    + "upgrade them. Tokens that they have made cannot be withdrawn: wait until those expire");
-        }
-    }
-
-    /// <returns>Null if it does not respond.</returns>
-    private static async Task<bool?> KnowsWithdrawalsAsync(Invocation invocation, Member member)
-    {
-        if (member.ClientURLs.Count == 0)
-            return true;
-        using EtcdClient client =
-            (invocation.Settings! with { Endpoints = [member.ClientURLs[0]], IsLogging = false }).Create(invocation.Terminal);
-        return await SideQuestion.AskAsync(
-            async token => await client.Cluster.ListInvitationsAsync(token) is not null, invocation.Interrupted);
     }
 
     private static void Write(JsonResult json, IList<IssuedInvitation> invitations) => json.Objects("invitations", invitations, each =>
@@ -103,7 +75,7 @@ internal static class InvitationCommands
         {
             throw new ExitException(ExitCode.Error, failure.Code == StatusCode.FailedPrecondition
                 ? failure.Description
-                : $"{failure.Endpoint} is Go's etcd or an earlier release, which does not record invitations; upgrade it");
+                : $"{failure.Endpoint} is Go's etcd, which has no invitations; name another member in --endpoints");
         }
     }
 }

@@ -114,7 +114,7 @@ internal static class InviteCommands
         {
             throw new ExitException(
                 ExitCode.Error,
-                $"{failure.Endpoint} is Go's etcd or an older release, which makes no tokens; name another member in --endpoints, "
+                $"{failure.Endpoint} is Go's etcd, which makes no tokens; name another member in --endpoints, "
                     + "or use `etcdctl member add`");
         }
     }
@@ -293,9 +293,8 @@ internal static class InviteCommands
             flags = ShellLine.Of($"{flags:ready} {more}");
         if (response.JoinFlags.Contains("--tpm", StringComparison.Ordinal))
             invocation.Terminal.Out.WriteLine("First put the key into that machine's memory, and export any login of a bucket or Vault.");
-        // An earlier release cannot verify such a member, and takes it for one of another cluster.
         if (response.NeedsMlDsa)
-            invocation.Terminal.Out.WriteLine("The cluster uses ML-DSA, so that machine needs OpenSSL 3.5 and the members' release.");
+            invocation.Terminal.Out.WriteLine("The cluster uses ML-DSA, so that machine needs OpenSSL 3.5.");
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
         invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address:");
         invocation.Terminal.Out.WriteLine(ShellLine.Of($"  etcd join --name {name} {flags:ready}"));

@@ -49,11 +49,11 @@ internal static partial class FolderMembers
                 RequestTimeout = invocation.Globals.Duration("command-timeout"),
             });
             SecurityFactsResponse facts = await client.Maintenance.SecurityFactsAsync(endpoint, invocation.Interrupted);
-            problem = facts.Process.HasMlDsaProblem ? facts.Process.MlDsaProblem : "it runs an earlier release; upgrade it";
+            problem = facts.Process.MlDsaProblem;
         }
         catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
         {
-            problem = "it runs Go's etcd or an earlier release; run this release there";
+            problem = "it runs Go's etcd; run this server there";
         }
         catch (EtcdClientException failure)
         {

@@ -31,7 +31,7 @@ internal static class ListCommand
         EtcdClient client = await invocation.ConnectAsync();
         var accounts = new ClientAccounts(client.Auth, invocation.Interrupted);
         IssuedList list = await accounts.ReadKeysAsync() ?? throw new ExitException(
-            ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir, or an earlier release");
+            ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir");
         MemberListResponse members = await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted);
         IReadOnlyList<ClientAccount> clients = await accounts.ListAsync();
         Row[] rows =

@@ -71,7 +71,6 @@ internal sealed class ManagedRotation(Invocation invocation)
             RotateResponse? response = await RoundAsync(settings, request);
             if (response is not null)
             {
-                CheckUnderstood(request, response);
                 _hasBegun = true;
                 Aim(request, response.Generation);
                 request.Stolen |= response.Stolen;
@@ -143,17 +142,6 @@ internal sealed class ManagedRotation(Invocation invocation)
         await wait.RunAsync("would bring the earlier CAs back");
         if (wait.Status is null or { KeepsSettings: true, KeepsCas: false })
             Tell("no encrypted archive keeps the CAs: copy a member's --ca-dir to a safe place, because earlier copies are outdated");
-    }
-
-    /// <summary>An earlier release overlooks these fields, and reports success.</summary>
-    private void CheckUnderstood(RotateRequest request, RotateResponse response)
-    {
-        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire) || (Company is not null && !response.ForCompany)
-            || (request.Change is not null && !response.HasChange))
-        {
-            throw new ExitException(
-                ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
-        }
     }
 
     private static IEnumerable<string> Describe(int step, RotateRequest request, RotateResponse response)

@@ -57,9 +57,8 @@ annotations:
 {{- end }}
 {{- end }}
 
-{{/* With --reuse-values, a release from an earlier chart has no "service". */}}
 {{- define "etcd.port" -}}
-{{ (.Values.service).port | default 2379 }}
+{{ .Values.service.port }}
 {{- end }}
 
 {{- define "etcd.service" -}}

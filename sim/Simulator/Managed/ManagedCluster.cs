@@ -203,7 +203,7 @@ internal sealed class ManagedCluster
     {
         string url = _world.UrlOf(machine);
         var request = new JoinRequest { Token = token, Name = name, PeerUrls = { url }, Attempt = ByteString.CopyFromUtf8(url) };
-        (request.CanSeal, request.AuthorityVersion) = (true, ClusterAuthority.Version);
+        request.AuthorityVersion = ClusterAuthority.Version;
         SimMember target = _world.Network.At($"https://{_chance.Pick(Invitation.Parse(token).Addresses)}")!;
         CallAnswer<JoinResponse> answer = await _world.ClientNetwork.CallAsync(process, target, _ => DecideAsync(), s_patience / 9);
         _world.Note(process, $"{url} joins as {name} at {target.Name} → {answer.Fate} {answer.Value?.Outcome} {answer.Value?.Error}");

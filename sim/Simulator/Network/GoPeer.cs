@@ -23,7 +23,7 @@ internal sealed class GoPeer(string name, Findings findings)
 
     public static PeerVersions Restrict(PeerVersions versions) => versions with
     {
-        Features = [.. versions.Features!.Intersect([Feature.V2.Name, Feature.Encryption.Name, Feature.CompanyRoot.Name])],
+        Features = [.. versions.Features!.Intersect([Feature.V2.Name, Feature.Encryption.Name])],
     };
 
     /// <summary>Without its term, a proposal is taken in any term, or passed on to the next leader.</summary>

@@ -34,9 +34,6 @@ internal static class ArchiveCheck
                 $"--archive-url is not set on {Names(without)}, so the backup stops with {Names(archiving)}; give all members the same";
             yield return About(without, what) with { Command = commands.At(archiving[0], "archive", "status") };
         }
-        // An older version has the metrics, and no health checks.
-        if (archiving.Where(static member => !member.ReportsHealth && HasProblem(member.Metrics)).ToArray() is [_, ..] older)
-            yield return About(older, $"the archive has a problem on {Names(older)}");
 
         Finding About(MemberFacts[] members, string what) => new(Name, Severity.Warning, what)
         {
@@ -55,7 +52,7 @@ internal static class ArchiveCheck
             .Where(static member => !member.Metrics.IsEmpty && !member.HasNoData
                 && member.Metrics.All("etcd_health_check").All(static sample => sample.Label("check") != Check))
             .Select(member => new Finding(
-                Name, Severity.Error, $"member {member.Title} ignores the fence and takes writes: it runs Go's etcd or an earlier build")
+                Name, Severity.Error, $"member {member.Title} ignores the fence and takes writes: it runs Go's etcd")
             {
                 Member = member.Title,
                 Fix = "stop or upgrade it, and point its clients at the restored cluster",
@@ -74,10 +71,6 @@ internal static class ArchiveCheck
             Fix = "check the disk of its data directory, and that it reaches the archive",
         };
     }
-
-    private static bool HasProblem(MetricSamples metrics) =>
-        metrics.Sum("etcd_archive_failing_jobs") > 0 || metrics.Sum("etcd_archive_lag_seconds") >= 60
-        || metrics.Sum("etcd_archive_last_proof_failed") > 0 || metrics.Sum("etcd_archive_proof_overdue") > 0;
 
     private static string? RetentionOf(MetricSamples metrics) =>
         metrics.All("etcd_archive_retention_seconds") is [var only] ? only.Value.ToString(CultureInfo.InvariantCulture) : null;

@@ -32,7 +32,7 @@ public static class MemberCall
         }
         catch (EtcdClientException failure)
         {
-            string program = member.IsOurs ? "an older release" : $"Go's etcd {member.Version}".TrimEnd();
+            string program = $"Go's etcd {member.Version}".TrimEnd();
             return new(member, null, IsDenial(failure) ? NeedsRoot
                 : failure.Code == StatusCode.Unimplemented ? $"it runs {program}, which {lackedByGo}"
                 : failure.Cause);

@@ -169,7 +169,7 @@ public sealed class MemberReader : IDisposable
         catch (EtcdClientException failure)
         {
             string? why = MemberCall.IsDenial(failure) ? MemberCall.NeedsRoot
-                : failure.Code == StatusCode.Unimplemented ? "Go's etcd and earlier releases cannot send them"
+                : failure.Code == StatusCode.Unimplemented ? "Go's etcd cannot send them"
                 : null;
             return known with { Problem = why is null ? failure.Cause : null, WhyUnseen = why ?? failure.Cause };
         }

@@ -210,18 +210,14 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         {
             throw new JoinException($"the name constraints of the company's root forbid {host}", "give --address one that they permit");
         }
-        const string Upgrade = "upgrade etcd on that machine, and repeat the command";
-        if (authority.NeededVersion >= ClusterAuthority.KeyTypeVersion && request.AuthorityVersion < authority.NeededVersion)
-            throw new JoinException($"{request.Name} runs an earlier release, which cannot read the cluster's CAs", Upgrade);
+        // Releases before sharp.7 send no version. Some of them would store sealed keys in plain text.
+        if (request.AuthorityVersion < authority.NeededVersion)
+        {
+            throw new JoinException(
+                $"{request.Name} runs a release that is too old for this cluster", "upgrade etcd on that machine, and repeat the command");
+        }
         if (authority.HasMlDsa)
             MemberPlan.CheckMlDsa(request.Name, request.MlDsaProblem);
-        if (request.CanSeal)
-            return;
-        if (_inviter.NewcomersSeal)
-            throw new JoinException("the cluster seals its keys, and the new member's release would store them in plain text", Upgrade);
-        // The same release has brought both features.
-        if (authority.AwaitsCompany || authority.Trusted.Any(static set => set.Client.Company is not null))
-            throw new JoinException("the cluster is under a company's root, which the new member's release does not support", Upgrade);
     }
 
     private static IEnumerable<string> HostsOf(IEnumerable<string> urls) =>

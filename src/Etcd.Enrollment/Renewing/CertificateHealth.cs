@@ -22,22 +22,6 @@ internal static class CertificateHealth
         health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()).Concat(Unlisted(keeper, list(), clients())));
     }
 
-    /// <param name="findEarlier">The name of a member whose release does not support a company's root; null if there is none.</param>
-    public static void DeclareChain(HealthChecks health, CertificateKeeper keeper, Func<string?> findEarlier) =>
-        health.Add("certificates-chain", HealthRisk.Clients, () => Chain(keeper, findEarlier()));
-
-    private static IEnumerable<HealthProblem> Chain(CertificateKeeper keeper, string? earlier)
-    {
-        if (keeper.Authority?.Current.Client.Company is not null && earlier is not null)
-        {
-            yield return new HealthProblem(HealthLevel.Warning, "has a peer that clients reject if they trust only the company's root")
-            {
-                Cause = $"{earlier} runs a release that does not send the chain",
-                Fix = "upgrade it",
-            };
-        }
-    }
-
     private static IEnumerable<HealthProblem> Renewal(CertificateKeeper keeper)
     {
         if (keeper.Failure is { } failure)

@@ -41,15 +41,7 @@ internal sealed class RequestedChange(CaChange change, ClusterAuthority own)
     /// <param name="report">Null if the member does not respond, and is waited for or skipped.</param>
     public void CheckMember(string name, AuthorityReport? report)
     {
-        if (report is null || (!change.PeersOnly && !Key.IsMlDsa()))
-            return;
-        if (report.Version < ClusterAuthority.KeyTypeVersion)
-        {
-            throw new PkiException(
-                $"member {name} runs an earlier release, which has neither ML-DSA nor a rotation of the peers' CA alone",
-                "upgrade it, and repeat this command");
-        }
-        if (Key.IsMlDsa() && report.MlDsaProblem.Length > 0)
+        if (Key.IsMlDsa() && report is { MlDsaProblem.Length: > 0 })
             throw new PkiException($"member {name} cannot use ML-DSA: {report.MlDsaProblem}", "then restart it, and repeat this command");
     }
 

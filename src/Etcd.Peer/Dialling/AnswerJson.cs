@@ -32,12 +32,10 @@ internal static class AnswerJson
         };
     }
 
-    private static string[]? Features(JsonElement json)
-    {
-        if (json.TryGetProperty("features", out JsonElement names))
-            return [.. names.EnumerateArray().Select(static name => name.GetString() ?? "")];
-        return json.TryGetProperty("v2", out JsonElement v2) && v2.ValueKind == JsonValueKind.True ? [PeerVersions.V2Feature] : null;
-    }
+    private static string[]? Features(JsonElement json) =>
+        json.TryGetProperty("features", out JsonElement names)
+            ? [.. names.EnumerateArray().Select(static name => name.GetString() ?? "")]
+            : null;
 
     private static string Text(JsonElement json, string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetString() ?? "" : "";
 

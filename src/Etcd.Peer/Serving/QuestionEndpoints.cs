@@ -50,8 +50,7 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         PeerVersions versions = answers.Versions;
         string storage = versions.Storage.Length > 0 ? versions.Storage : "unknown";
         string ours = versions.Features is not { } features ? ""
-            : (features.Contains(PeerVersions.V2Feature) ? ",\"v2\":true" : "")
-                + $",\"features\":[{string.Join(',', features.Select(static name => $"\"{name}\""))}]";
+            : $",\"features\":[{string.Join(',', features.Select(static name => $"\"{name}\""))}]";
         if (versions.V2Index is { } index)
             ours += $",\"v2index\":{index}";
         // Version texts and feature names need no JSON escapes.

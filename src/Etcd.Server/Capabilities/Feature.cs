@@ -9,7 +9,7 @@ namespace Etcd.Server.Capabilities;
 internal sealed record Feature(string Name)
 {
     /// <summary>v2 requests in the log. From 3.6 on Go's members exit when they meet one, at every start again.</summary>
-    public static readonly Feature V2 = new(PeerVersions.V2Feature) { InGoBefore = ClusterVersion.V36, FailsOpen = true };
+    public static readonly Feature V2 = new("v2") { InGoBefore = ClusterVersion.V36, FailsOpen = true };
 
     /// <summary>Encrypted databases in snapshots. Whether a member has the key shows when it receives one.</summary>
     public static readonly Feature Encryption = new("encryption");
@@ -18,7 +18,7 @@ internal sealed record Feature(string Name)
     public static readonly Feature Repair = new("repair");
 
     /// <summary>Takes a forwarded proposal only in the term in which it was sent. Only the leader needs it.</summary>
-    public static readonly Feature ProposalTerm = new("proposal-term") { ImpliedBy = Repair };
+    public static readonly Feature ProposalTerm = new("proposal-term");
 
     /// <summary>Takes a snapshot's database in compressed parts. Only the receiver needs it.</summary>
     public static readonly Feature SnapshotParts = new("snapshot-parts");
@@ -26,7 +26,7 @@ internal sealed record Feature(string Name)
     /// <summary>Takes many lease calls in one request. Only the leader needs it.</summary>
     public static readonly Feature LeaseBatches = new("lease-batches");
 
-    /// <summary>Sends the chain to a company's root with its server certificate.</summary>
+    /// <summary>Sends the chain to a company's root. Members of sharp.7 warn of a peer that does not report this.</summary>
     public static readonly Feature CompanyRoot = new("company-root");
 
     /// <summary>Runs with <c>--seal-keys</c>. That is a setting, so it is not in <see cref="Own"/>.</summary>
@@ -41,13 +41,9 @@ internal sealed record Feature(string Name)
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }
 
-    /// <summary>A later feature. Builds that report it have this one too, though not all of them name it.</summary>
-    public Feature? ImpliedBy { get; init; }
-
     /// <summary>A member that does not respond is judged by its last response, and has the feature if it never responded. Only for what
     /// Go's etcd also does while a member is down.</summary>
     public bool FailsOpen { get; init; }
 
-    public bool IsSupportedBy(PeerVersions program) =>
-        (program.Features?.Contains(Name) ?? program.MinorVersion < InGoBefore) || ImpliedBy?.IsSupportedBy(program) == true;
+    public bool IsSupportedBy(PeerVersions program) => program.Features?.Contains(Name) ?? program.MinorVersion < InGoBefore;
 }

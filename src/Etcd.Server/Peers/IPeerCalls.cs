@@ -92,16 +92,13 @@ public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Me
 /// <param name="Storage">Schema of its database; empty from members before 3.6, and if it is unknown.</param>
 public sealed record PeerVersions(string Server, string Cluster, string Storage = "")
 {
-    /// <summary>The one feature that also has a field of its own on the wire, for builds that know no other.</summary>
-    public const string V2Feature = "v2";
-
     /// <summary>X.Y.0 of <see cref="Server"/>; null if that is not a version.</summary>
     public ClusterVersion? MinorVersion => ClusterVersion.TryParse(Server, out ClusterVersion version) ? version with { Patch = 0 } : null;
 
     /// <summary>Names of the features that the member supports; null from Go's members, for which the server version decides.</summary>
     public IReadOnlyList<string>? Features { get; init; }
 
-    /// <summary>The index of its v2 store; null while that has keys or accounts, and from Go's members and earlier releases.</summary>
+    /// <summary>The index of its v2 store; null while that has keys or accounts, and from Go's members and sharp.7.</summary>
     public ulong? V2Index { get; init; }
 }
 

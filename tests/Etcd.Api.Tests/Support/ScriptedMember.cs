@@ -111,8 +111,6 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public bool HasPeerThatSealsKeys => false;
 
-    public bool LacksCompanyRoot(ulong memberId) => false;
-
     public long MinimumLeaseSeconds => throw NotScripted();
 
     public long NextLeaseId() => throw NotScripted();

@@ -115,14 +115,6 @@ public sealed class KeyTypeTests : IDisposable
     }
 
     [Fact]
-    public void MemberOfAnEarlierRelease_IsNamedBeforeTheRotationBegins()
-    {
-        PkiException rejection =
-            Assert.Throws<PkiException>(() => new RequestedChange(s_peers, _first).CheckMember("b", new() { Version = 3 }));
-        Assert.StartsWith("member b runs an earlier release", rejection.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void Restore_WithACopyFromBeforeThePeersRotation_IsRejected()
     {
         var choice = new CaChoice(_clock) { CopyFolder = _folder.Combine("ca") };

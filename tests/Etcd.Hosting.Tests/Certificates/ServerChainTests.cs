@@ -3,7 +3,6 @@ using Etcd.Cryptography.Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
-using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -131,20 +130,6 @@ public sealed class ServerChainTests : IDisposable
         }
 
         Assert.InRange(_keeper.Renewals, 4, 10);
-    }
-
-    [Fact]
-    public void PeerOfAnEarlierRelease_IsReportedOnlyUnderACompanysRoot()
-    {
-        (DateTimeOffset now, CaSet cas) = (_clock.GetUtcNow(), Start(ClusterAuthority.Create(_clock)).Current);
-        var health = new HealthChecks();
-        CertificateHealth.DeclareChain(health, _keeper, static () => "b");
-        Assert.Empty(health.Run().Single().Problems);
-
-        string signed = new TestCompany(now).Sign(CompanyRequest.Create(cas.Client), now, now.AddDays(30));
-        Start(new(cas with { Client = CompanyRequest.Complete(cas.Client, signed, [], now) }));
-
-        Assert.StartsWith("b runs", health.Run().Single().Problems.Single().Cause, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Etcd.Client;
+using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
@@ -424,6 +425,7 @@ public sealed class JoinTests
     {
         var invitation = Invitation.Parse(token);
         var request = new JoinRequest { Token = token, Name = invitation.Name, PeerUrls = { "https://127.0.0.1:1" } };
+        request.AuthorityVersion = ClusterAuthority.Version;
         change?.Invoke(request);
         return new JoinClient(invitation.Addresses, [invitation.Pin], null, clock ?? TimeProvider.System).AskAsync(request, Cancellation);
     }

@@ -18,7 +18,7 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         ToolResult result = await Tool.RunAsync("member", "invite", "b", "--endpoints", (await go.ServerAsync()).Endpoint);
 
         Assert.Equal(1, result.Code);
-        Assert.Contains("is Go's etcd or an older release, which makes no tokens", result.Complaint, StringComparison.Ordinal);
+        Assert.Contains("is Go's etcd, which makes no tokens", result.Complaint, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -86,8 +86,6 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         if (await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken) is not { Url.Length: > 0 } first)
             return Status is null ? null : "a member runs without --archive-url";
         Status = first;
-        if (first.AppliedIndex == 0)
-            return $"member {first.Member} runs an earlier release";
         // Listing alarms writes an entry, which then follows a change that has none of its own, such as one of the CAs.
         await client.Maintenance.AlarmListAsync(cancellationToken);
         ArchiveStatusResponse status = await client.Maintenance.AnyArchiveStatusAsync(new() { Linearizable = true }, cancellationToken);

@@ -166,12 +166,6 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         CertificateResponse response = await ClientCommands.ManagedAsync(IsProxy
             ? client.Maintenance.IssueProxyCertificateAsync(name, csr, invocation.Interrupted)
             : client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
-        using X509Certificate2 issued = PkiCommands.Guard(() => CertificateReader.ReadOne(response.Certificate));
-        if (Holder.Of(issued).IsProxy != IsProxy)
-        {
-            throw new ExitException(
-                ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
-        }
         PublicKey key = CsrReader.Read(csr).PublicKey;
         DateTimeOffset end = ClientCommands.Store(folder.Files, response, key);
         PkiCommands.Guard(folder.StoreNextKey);

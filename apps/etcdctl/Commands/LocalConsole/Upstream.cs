@@ -130,8 +130,6 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
 
     private string Explain(HttpStatusCode status) => status switch
     {
-        // Such a member takes the path for one of the page's own.
-        HttpStatusCode.OK => "it runs an earlier release; upgrade it",
         HttpStatusCode.NotFound => "it runs Go's etcd, or has no console at this URL (--enable-console, --listen-client-http-urls)",
         HttpStatusCode.Unauthorized when settings.AuthToken is not null => "it rejects --auth-jwt-token; name a user with --user instead",
         HttpStatusCode.Unauthorized when settings.Tls.Cert.Length > 0 =>

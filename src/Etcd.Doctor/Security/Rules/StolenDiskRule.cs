@@ -31,8 +31,7 @@ internal static class StolenDiskRule
 
     private static Observation Judge(SecurityFactsResponse report)
     {
-        if (report.Disk is not { } disk)
-            return NotChecked("it runs an earlier release");
+        DiskFacts disk = report.Disk;
         string PlacesOf(Kind kind) => string.Join(", ", disk.Secrets.Where(one => one.Kind == kind).Select(static one => one.Place));
         List<(string Effect, string Fix)> found =
             [.. from row in s_kinds where PlacesOf(row.Kind).Length > 0 select ($"{row.Effect} ({PlacesOf(row.Kind)})", row.Fix)];

@@ -180,8 +180,6 @@ internal static class TransportRules
         TlsFacts[] secured = [.. new[] { report.Client, report.Peer }.Where(ServesTls)];
         if (secured.Length == 0)
             return NotChecked("no listener uses TLS");
-        if (secured.Any(static tls => !tls.HasAcceptsPostQuantum))
-            return NotChecked("its release does not report the key exchange");
         if (secured.All(static tls => tls.AcceptsPostQuantum))
             return Passed($"it accepts {Group}");
         if (!Version.TryParse(report.Process.OpensslVersion, out Version? library))

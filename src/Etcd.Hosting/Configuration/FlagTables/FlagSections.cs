@@ -10,6 +10,6 @@ internal static class FlagSections
 
     public const string Audit = "Audit log";
 
-    /// <summary>Names of older releases.</summary>
+    /// <summary>Names from older releases of Go's etcd.</summary>
     public const string Old = "Old names";
 }

@@ -22,7 +22,7 @@ internal static class FlagTable
         .. UnsafeFlags.All,
     ];
 
-    /// <summary><see cref="All"/> and the names of older releases, which work and are not in the help text.</summary>
+    /// <summary><see cref="All"/> and the names of Go's older releases, which work and are not in the help text.</summary>
     public static IReadOnlyList<Setting> AllWithOldNames { get; } = [.. All, .. OldNames.Of(All)];
 
     private static readonly Dictionary<string, Setting> s_byName = AllWithOldNames.ToDictionary(static f => f.Name, StringComparer.Ordinal);

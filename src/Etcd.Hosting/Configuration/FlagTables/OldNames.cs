@@ -3,8 +3,8 @@ using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
 
 namespace Etcd.Hosting.Configuration.FlagTables;
 
-/// <summary>Flags of older releases. Current servers in Go refuse most of them and ignore their variables without a word; here they work, and the log
-/// says what to write instead.</summary>
+/// <summary>Flags of older releases of Go's etcd. Its current release rejects most of them, and silently ignores their variables. Here they
+/// work, and the log says what to write instead.</summary>
 internal static class OldNames
 {
     private const string Old = FlagSections.Old;

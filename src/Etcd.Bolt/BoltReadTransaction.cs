@@ -54,17 +54,8 @@ public sealed class BoltReadTransaction : IDisposable
     }
 
     /// <summary>Reads part of the database copy that is a snapshot of this state, as if it were a file of
-    /// <see cref="SizeBytes"/> bytes. Lets a sender stream at its receiver's pace.</summary>
+    /// <see cref="SizeBytes"/> bytes. The caller reads ahead itself.</summary>
     /// <returns>Bytes read; less than the buffer only at the end.</returns>
-    public int ReadCopy(long offset, Span<byte> buffer)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        if (offset < SizeBytes)
-            View.Mapping.PrefetchForPass(offset, buffer.Length, SizeBytes);
-        return ReadPrefetched(offset, buffer);
-    }
-
-    /// <summary>As <see cref="ReadCopy"/>, for a caller that reads ahead itself.</summary>
     internal int ReadPrefetched(long offset, Span<byte> buffer)
     {
         DatabaseView view = View;

@@ -106,16 +106,15 @@ internal sealed unsafe class DatabaseWriter : IDisposable
             };
             map = MapFor(meta);
             _file.Grow(meta.HighWater, map.Length); // Durable with the pages: their sync covers the length.
-            long pages = Plan.PageCount;
             FailPoint.FailDisk("lackOfDiskSpace");
             _pageWriter.Write(Plan.Images());
             FailPoint.Reach("beforeSyncDataPages");
-            TimeSpan syncPages = Sync();
+            Sync();
             meta = meta with { Tag = SaveChecksums() };
             var next = new DatabaseView(map, meta, _file.Path, _checksums?.Sums, _options.Damaged);
             WriteMeta(meta);
             FailPoint.Reach("beforeSyncMetaPage");
-            TimeSpan syncMeta = Sync();
+            Sync();
             TimeSpan write = Stopwatch.GetElapsedTime(writeStart);
 
             _lastHighWater = Plan.Base.Meta.HighWater;
@@ -123,9 +122,8 @@ internal sealed unsafe class DatabaseWriter : IDisposable
             _views.Publish(next);
             map = null;
             End();
-            var times = new BoltCommitTimes(rebalance, spill, write, syncPages, syncMeta, pages);
             Leave();
-            return times;
+            return new BoltCommitTimes(rebalance, spill, write);
         }
         catch
         {
@@ -312,11 +310,10 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         Poisoned?.Invoke(cause);
     }
 
-    private TimeSpan Sync()
+    private void Sync()
     {
         if (_options.NoSync)
-            return TimeSpan.Zero;
-        long start = Stopwatch.GetTimestamp();
+            return;
         try
         {
             _file.File.SyncData();
@@ -326,6 +323,5 @@ internal sealed unsafe class DatabaseWriter : IDisposable
             Poison(failure); // Never retried: the kernel may have dropped the pages and would call the next sync a success.
             throw;
         }
-        return Stopwatch.GetElapsedTime(start);
     }
 }

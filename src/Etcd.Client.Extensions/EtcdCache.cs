@@ -14,7 +14,7 @@ namespace Etcd.Client.Extensions;
 /// </code>
 /// Each entry has its own lease, which is revoked when the entry is replaced or removed. A lease ends up to some seconds late.
 /// The end in the value is exact, as far as the clocks of the machines agree.</remarks>
-public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clock) : IDistributedCache
+internal sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clock) : IDistributedCache
 {
     private const int HeaderBytes = 9;
     private const byte Fixed = 0, Sliding = 1;

@@ -9,7 +9,7 @@ namespace Etcd.Client.Extensions;
 /// <summary>Reads a key through a quorum of the cluster, as <c>etcdctl endpoint health</c> does.</summary>
 /// <param name="client">Its members are asked, one after the other until one answers.</param>
 /// <param name="timeout">Null: 5 s.</param>
-public sealed class EtcdHealthCheck(EtcdClient client, TimeSpan? timeout = null) : IHealthCheck
+internal sealed class EtcdHealthCheck(EtcdClient client, TimeSpan? timeout = null) : IHealthCheck
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
     private static readonly RangeRequest s_read = new() { Key = ByteString.CopyFromUtf8("health") };

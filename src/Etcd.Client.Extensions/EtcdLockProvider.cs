@@ -5,7 +5,7 @@ namespace Etcd.Client.Extensions;
 /// <summary>Locks for programs that use the interfaces of <c>DistributedLock.Core</c>.</summary>
 /// <remarks>They have the keys of <see cref="EtcdMutex"/>, so clients in other languages can share them. Unlike there,
 /// <c>orders</c> does not wait for <c>orders/42</c>.</remarks>
-public sealed class EtcdLockProvider(EtcdClient client, string prefix = "") : IDistributedLockProvider
+internal sealed class EtcdLockProvider(EtcdClient client, string prefix = "") : IDistributedLockProvider
 {
     /// <inheritdoc/>
     public IDistributedLock CreateLock(string name) =>

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 namespace Etcd.Client.Extensions;
 
 /// <summary>The keys of Data Protection, one etcd key each.</summary>
-public sealed class EtcdXmlRepository(EtcdClient client, string prefix) : IXmlRepository
+internal sealed class EtcdXmlRepository(EtcdClient client, string prefix) : IXmlRepository
 {
     /// <inheritdoc/>
     public IReadOnlyCollection<XElement> GetAllElements()

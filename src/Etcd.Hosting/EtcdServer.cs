@@ -15,7 +15,7 @@ using Etcd.Server.Lifecycle;
 namespace Etcd.Hosting;
 
 /// <summary>One etcd server in this process: a member and its listeners. It starts them again by itself to repair damage.</summary>
-public sealed class EtcdServer : IRunningServer
+internal sealed class EtcdServer : IRunningServer
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,7 +1,7 @@
 namespace Etcd.Hosting;
 
 /// <summary>What the process has become: a member (<see cref="EtcdServer"/>) or a v2 proxy. Disposing stops it in order.</summary>
-public interface IRunningServer : IAsyncDisposable
+internal interface IRunningServer : IAsyncDisposable
 {
     const string Serving = "serving clients";
 

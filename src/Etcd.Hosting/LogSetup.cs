@@ -7,7 +7,7 @@ using Etcd.Hosting.Configuration;
 namespace Etcd.Hosting;
 
 /// <summary>Opens the outputs that <c>--log-outputs</c> names.</summary>
-public static class LogSetup
+internal static class LogSetup
 {
     /// <exception cref="IOException">A log file cannot be opened.</exception>
     public static Logger Open(ServerOptions options)

@@ -8,7 +8,7 @@ namespace Etcd.Hosting;
 
 /// <summary>Decides whether the process is a member or a v2 proxy: by what the data directory was used for, and only if it is new by the
 /// flags. A member whose discovered cluster is full may become a proxy in front of it.</summary>
-public static class ServerStart
+internal static class ServerStart
 {
     /// <exception cref="BootException">The server cannot start.</exception>
     /// <exception cref="IOException">An address is in use or not ours.</exception>

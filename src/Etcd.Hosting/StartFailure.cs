@@ -9,7 +9,7 @@ namespace Etcd.Hosting;
 
 /// <summary>Turns whatever keeps a process from starting into one line: what, which path or flag, and the fix. Nothing else prints such a
 /// failure, and no stack is printed.</summary>
-public static class StartFailure
+internal static class StartFailure
 {
     public static BootException Explain(Exception problem) => problem switch
     {

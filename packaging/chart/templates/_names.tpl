@@ -57,8 +57,9 @@ annotations:
 {{- end }}
 {{- end }}
 
+{{/* Stored by sharp.4: values without "service", which --reuse-values keeps through every upgrade. */}}
 {{- define "etcd.port" -}}
-{{ .Values.service.port }}
+{{ (.Values.service).port | default 2379 }}
 {{- end }}
 
 {{- define "etcd.service" -}}

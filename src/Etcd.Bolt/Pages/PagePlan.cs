@@ -19,9 +19,6 @@ internal sealed class PagePlan(Freelist freelist)
     /// <summary>If set, the commit gives up free pages at the end of the file, but none before this one.</summary>
     public ulong? LeastHighWater { get; set; }
 
-    /// <summary>Pages to write, overflow pages counted one by one.</summary>
-    public long PageCount { get; private set; }
-
     public DatabaseView Base => _base ?? throw new InvalidOperationException("no write transaction is open");
 
     public void Begin(DatabaseView view, ReadOnlySpan<ulong> readers)
@@ -70,7 +67,6 @@ internal sealed class PagePlan(Freelist freelist)
     public void Add(in PageImage image)
     {
         _images.Add(image);
-        PageCount += image.Pages;
     }
 
     /// <summary>Everything to write, ascending by page, so that neighbours leave in one write.</summary>
@@ -97,7 +93,6 @@ internal sealed class PagePlan(Freelist freelist)
         _images.Clear();
         LeastHighWater = null;
         _promised = 0;
-        PageCount = 0;
         _base = null;
     }
 }

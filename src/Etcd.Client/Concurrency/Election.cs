@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace Etcd.Client;
 
 /// <summary>Elects one leader among sessions. Compatible with etcd's own election recipe and Election service.</summary>
-public sealed class Election(EtcdClient client, string name)
+internal sealed class Election(EtcdClient client, string name)
 {
     private static readonly TimeSpan s_pauseAfterGap = TimeSpan.FromMilliseconds(100);
 

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Etcd.Client.V2;
 
 /// <summary>Users, roles and authentication of the v2 API. They are separate from those of the v3 API.</summary>
-public sealed class V2AuthClient
+internal sealed class V2AuthClient
 {
     private const string Switch = "/v2/auth/enable", Users = "/v2/auth/users", Roles = "/v2/auth/roles";
 
@@ -68,7 +68,7 @@ public sealed class V2AuthClient
 }
 
 /// <summary>A user and the roles it has.</summary>
-public sealed record V2User
+internal sealed record V2User
 {
     [JsonPropertyName("user")]
     public string Name { get => field ?? ""; init; }
@@ -78,7 +78,7 @@ public sealed record V2User
 }
 
 /// <summary>A role and what it allows.</summary>
-public sealed record V2Role
+internal sealed record V2Role
 {
     [JsonPropertyName("role")]
     public string Name { get => field ?? ""; init; }
@@ -88,10 +88,10 @@ public sealed record V2Role
 }
 
 /// <summary>Permissions by type; the v2 API has only permissions on keys.</summary>
-public sealed record V2Permissions([property: JsonPropertyName("kv")] V2KeyPermissions Keys);
+internal sealed record V2Permissions([property: JsonPropertyName("kv")] V2KeyPermissions Keys);
 
 /// <summary>Keys that may be read and written; a key that ends in <c>*</c> means all keys with that prefix.</summary>
-public sealed record V2KeyPermissions
+internal sealed record V2KeyPermissions
 {
     [JsonPropertyName("read")]
     public IReadOnlyList<string> Read { get => field ?? []; init; }

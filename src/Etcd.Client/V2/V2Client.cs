@@ -3,7 +3,7 @@ namespace Etcd.Client.V2;
 /// <summary>A client of etcd's v2 API: HTTP/1.1 and JSON.</summary>
 /// <remarks>Thread-safe. Each request goes to one endpoint after the other until one answers; if none answers, the error is a
 /// <see cref="V2ClusterException"/>, and every other error is another <see cref="V2Exception"/>.</remarks>
-public sealed class V2Client : IDisposable
+internal sealed class V2Client : IDisposable
 {
     private readonly V2Connection _connection;
 

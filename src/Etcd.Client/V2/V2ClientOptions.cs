@@ -3,7 +3,7 @@ using System.Net.Security;
 namespace Etcd.Client.V2;
 
 /// <summary>How a client of the v2 API finds, trusts and talks to a cluster.</summary>
-public sealed record V2ClientOptions
+internal sealed record V2ClientOptions
 {
     /// <summary>The members: <c>http://host:port</c> or <c>https://host:port</c>; a path in front of <c>/v2</c> is kept.</summary>
     public required IReadOnlyList<Uri> Endpoints { get; init; }
@@ -26,4 +26,4 @@ public sealed record V2ClientOptions
 
 /// <summary>A request that is about to be sent to one endpoint.</summary>
 /// <param name="Body">Form or JSON; null if there is none.</param>
-public sealed record V2SentRequest(string Method, string Url, string? Body);
+internal sealed record V2SentRequest(string Method, string Url, string? Body);

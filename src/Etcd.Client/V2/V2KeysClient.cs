@@ -5,7 +5,7 @@ namespace Etcd.Client.V2;
 
 /// <summary>Keys and directories of the v2 store.</summary>
 /// <remarks>Keys are paths; the leading slash may be left out. An error of the store is a <see cref="V2KeysException"/>.</remarks>
-public sealed class V2KeysClient
+internal sealed class V2KeysClient
 {
     private const string Root = "/v2/keys";
 
@@ -110,10 +110,10 @@ public sealed class V2KeysClient
 /// <param name="IsRecursive">Return everything below a directory, not only its children.</param>
 /// <param name="IsSorted">Return children sorted by key; otherwise their order is undefined.</param>
 /// <param name="IsQuorum">Ask a quorum. Otherwise the member answers from its own data, which may be out of date.</param>
-public readonly record struct V2GetOptions(bool IsRecursive = false, bool IsSorted = false, bool IsQuorum = false);
+internal readonly record struct V2GetOptions(bool IsRecursive = false, bool IsSorted = false, bool IsQuorum = false);
 
 /// <summary>Conditions and properties of a write.</summary>
-public sealed record V2SetOptions
+internal sealed record V2SetOptions
 {
     public bool IsDirectory { get; init; }
 
@@ -131,7 +131,7 @@ public sealed record V2SetOptions
 }
 
 /// <summary>Conditions of a removal.</summary>
-public sealed record V2DeleteOptions
+internal sealed record V2DeleteOptions
 {
     /// <summary>Also remove an empty directory.</summary>
     public bool IsDirectory { get; init; }

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Etcd.Client.V2;
 
 /// <summary>The members of the cluster in the v2 API.</summary>
-public sealed class V2MembersClient
+internal sealed class V2MembersClient
 {
     private const string Root = "/v2/members";
 
@@ -45,7 +45,7 @@ public sealed class V2MembersClient
 }
 
 /// <summary>A member of the cluster.</summary>
-public sealed record V2Member
+internal sealed record V2Member
 {
     /// <summary>Lower-case hex.</summary>
     [JsonPropertyName("id")]

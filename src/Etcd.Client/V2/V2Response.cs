@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Etcd.Client.V2;
 
 /// <summary>What an operation on a key did, or an event of a watch.</summary>
-public sealed record V2Response
+internal sealed record V2Response
 {
     /// <summary><c>get</c>, <c>set</c>, <c>create</c>, <c>update</c>, <c>delete</c>, <c>compareAndSwap</c>, <c>compareAndDelete</c>,
     /// <c>expire</c>.</summary>
@@ -23,7 +23,7 @@ public sealed record V2Response
 }
 
 /// <summary>A key or a directory of the v2 store.</summary>
-public sealed record V2Node
+internal sealed record V2Node
 {
     /// <summary>Absolute; empty for the root.</summary>
     [JsonPropertyName("key")]

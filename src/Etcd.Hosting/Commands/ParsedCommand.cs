@@ -1,7 +1,7 @@
 namespace Etcd.Hosting.Commands;
 
 /// <summary>What came of reading the arguments of a sub-command: options to start with, or a text to print and end with.</summary>
-public sealed record ParsedCommand<TOptions>
+internal sealed record ParsedCommand<TOptions>
     where TOptions : class
 {
     /// <summary>Null if there is nothing to start.</summary>

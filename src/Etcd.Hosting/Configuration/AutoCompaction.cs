@@ -5,10 +5,8 @@ namespace Etcd.Hosting.Configuration;
 /// <summary>The two meanings of <c>--auto-compaction-retention</c>.</summary>
 /// <param name="Period">Keep this much history; zero in the other mode.</param>
 /// <param name="Revisions">Keep this many revisions; zero in the other mode.</param>
-public readonly record struct AutoCompaction(TimeSpan Period, long Revisions)
+internal readonly record struct AutoCompaction(TimeSpan Period, long Revisions)
 {
-    public bool IsOff => Period == TimeSpan.Zero && Revisions == 0;
-
     public static bool TryParse(string mode, string retention, out AutoCompaction result)
     {
         result = default;

@@ -6,7 +6,7 @@ namespace Etcd.Hosting.Configuration;
 
 /// <summary>Reads flags, <c>ETCD_*</c> variables and the config file into <see cref="ServerOptions"/>. Flags follow the rules of Go's flag
 /// package (<see cref="FlagSyntax.GoFlag"/>).</summary>
-public static class CommandLine
+internal static class CommandLine
 {
     private const int UsageExit = 2, RefusedExit = 1;
     private const string Version = "version";

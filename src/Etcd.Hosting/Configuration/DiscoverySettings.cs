@@ -3,7 +3,7 @@ using Etcd.Cryptography.EncryptedKeys;
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>The <c>--discovery*</c> flags. Empty texts and lists mean "not given".</summary>
-public sealed class DiscoverySettings
+internal sealed class DiscoverySettings
 {
     /// <summary>v2 discovery: service and token in one URL.</summary>
     public string Url { get; set; } = "";

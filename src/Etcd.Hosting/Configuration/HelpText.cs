@@ -4,7 +4,7 @@ using Etcd.Hosting.Configuration.FlagTables;
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>Prints the usage from the flag table.</summary>
-public static class HelpText
+internal static class HelpText
 {
     private const string Usage = """
         Usage:

@@ -8,7 +8,7 @@ namespace Etcd.Hosting.Configuration;
 /// <param name="MaxBackups">Old files that stay; 0 keeps all.</param>
 /// <param name="LocalTime">Old files are named by local time, else by UTC.</param>
 /// <param name="Compress">Old files are compressed with gzip.</param>
-public sealed record LogRotation(int MaxMegabytes, int MaxAgeDays, int MaxBackups, bool LocalTime, bool Compress)
+internal sealed record LogRotation(int MaxMegabytes, int MaxAgeDays, int MaxBackups, bool LocalTime, bool Compress)
 {
     /// <summary>The default as etcd prints it.</summary>
     public const string DefaultJson = """{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}""";

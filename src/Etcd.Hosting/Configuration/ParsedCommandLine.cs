@@ -3,7 +3,7 @@ using Etcd.Foundation.Logging;
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>What came of reading a command line, an environment and perhaps a config file.</summary>
-public sealed record ParsedCommandLine
+internal sealed record ParsedCommandLine
 {
     public ServerOptions Options { get; init; } = new();
 

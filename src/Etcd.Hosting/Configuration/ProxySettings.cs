@@ -3,7 +3,7 @@ using Etcd.Proxy;
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>The <c>--proxy*</c> flags.</summary>
-public sealed class ProxySettings
+internal sealed class ProxySettings
 {
     /// <summary><c>off</c>, <c>readonly</c> or <c>on</c>.</summary>
     public string Mode { get; set => (field, Options.IsReadOnly) = (value, value == "readonly"); } = "off";

@@ -18,7 +18,7 @@ namespace Etcd.Hosting.Configuration;
 /// <remarks>Each room that a server is made of has its own options, and they are all in here: <see cref="Member"/>, <see cref="Api"/>,
 /// <see cref="Grpc"/>, <see cref="Peer"/>, <see cref="ClientTls"/>, <see cref="PeerTls"/>. A new flag is one property where its value is used, and
 /// one row in a <c>…Flags.cs</c> that sets it. The public properties that pass a value on are for programs that are written against them.</remarks>
-public sealed class ServerOptions
+internal sealed class ServerOptions
 {
     public ServerOptions()
     {

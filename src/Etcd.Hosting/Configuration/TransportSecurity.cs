@@ -3,7 +3,7 @@ using Etcd.Tls;
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>The TLS flags of one side: clients or peers. Empty texts and lists mean "not given".</summary>
-public sealed class TransportSecurity
+internal sealed class TransportSecurity
 {
     public TransportSecurity()
         : this(TlsSide.Client)

@@ -1,7 +1,7 @@
 namespace Etcd.Hosting.Discovery;
 
 /// <summary>How a proxy finds the cluster's client URLs in DNS.</summary>
-public sealed class ClientSrvOptions
+internal sealed class ClientSrvOptions
 {
     /// <summary>Empty: DNS is not asked.</summary>
     public string Domain { get; internal set; } = "";

@@ -11,7 +11,7 @@ using Etcd.Tls;
 namespace Etcd.Hosting.DiscoveryServing;
 
 /// <summary>The discovery service in this process (<c>etcd discovery</c>).</summary>
-public sealed class DiscoveryServer : IRunningServer
+internal sealed class DiscoveryServer : IRunningServer
 {
     private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_dialLimit = TimeSpan.FromSeconds(1);

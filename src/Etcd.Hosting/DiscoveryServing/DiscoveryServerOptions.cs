@@ -5,7 +5,7 @@ using Etcd.Hosting.Configuration;
 namespace Etcd.Hosting.DiscoveryServing;
 
 /// <summary>What <c>etcd discovery</c> was told. Names and variables are those of the <c>discovery.etcd.io</c> program, and some more.</summary>
-public sealed class DiscoveryServerOptions
+internal sealed class DiscoveryServerOptions
 {
     private const string Help = """
         Usage:

@@ -5,7 +5,7 @@ using static Etcd.Cli.OptionFlags<Etcd.Hosting.Gateway.GatewayOptions>;
 namespace Etcd.Hosting.Gateway;
 
 /// <summary>What <c>etcd gateway start</c> was told.</summary>
-public sealed class GatewayOptions
+internal sealed class GatewayOptions
 {
     private static readonly StartCommand<GatewayOptions> s_command = new("gateway", "start the gateway",
     [

@@ -11,7 +11,7 @@ using Etcd.Server.Boot;
 namespace Etcd.Hosting.Gateway;
 
 /// <summary>A gateway in this process (<c>etcd gateway start</c>).</summary>
-public sealed class GatewayServer : IRunningServer
+internal sealed class GatewayServer : IRunningServer
 {
     /// <summary>Go's value for a delay of zero.</summary>
     private static readonly TimeSpan s_usualRetryDelay = TimeSpan.FromMinutes(5);

@@ -19,7 +19,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace Etcd.Hosting.GrpcProxying;
 
 /// <summary>A gRPC proxy in this process (<c>etcd grpc-proxy start</c>).</summary>
-public sealed class GrpcProxyServer : IRunningServer
+internal sealed class GrpcProxyServer : IRunningServer
 {
     /// <summary>What grpc-go's servers take, and so Go's proxy.</summary>
     private const int UsualReceiveBytes = 4 * 1024 * 1024;

@@ -6,7 +6,7 @@ using static Etcd.Cli.OptionFlags<Etcd.Hosting.GrpcProxying.GrpcProxySettings>;
 namespace Etcd.Hosting.GrpcProxying;
 
 /// <summary>What <c>etcd grpc-proxy start</c> was told.</summary>
-public sealed class GrpcProxySettings
+internal sealed class GrpcProxySettings
 {
     private static readonly StartCommand<GrpcProxySettings> s_command = new("grpc-proxy", "start the grpc proxy",
     [

@@ -10,7 +10,7 @@ namespace Etcd.Hosting.Systemd;
 /// <c>NOTIFY_SOCKET</c>. Does nothing where there is none.</summary>
 /// <remarks>With <c>WatchdogSec=</c> in the unit, systemd restarts a service that stops sending <c>WATCHDOG=1</c>. Go's etcd never
 /// sends that, so a unit that must run both servers sets <c>REQUEST_WATCHDOG_SEC</c>, and this server asks for the watchdog.</remarks>
-public sealed class ServiceNotifier
+internal sealed class ServiceNotifier
 {
     private readonly UnixDomainSocketEndPoint? _socket;
     private readonly TimeSpan _watchdog;

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.App.Commands.Gateway;
+using Etcd.App.Commands.GrpcProxy;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Gateway;
-using Etcd.Hosting.GrpcProxying;
 using Etcd.Hosting.Listening;
 using Etcd.Networking.Dns;
 using Etcd.Networking.Sockets;

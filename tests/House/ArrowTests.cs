@@ -96,7 +96,7 @@ public sealed partial class ArrowTests
         return rooms;
     }
 
-    [GeneratedRegex(@"\bEtcd\.(Proxy|Hosting\.(Commands|DiscoveryServing|Gateway|GrpcProxying|V2Proxying))\b", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\bEtcd\.(Proxy|Hosting\.V2Proxying)\b", RegexOptions.ExplicitCapture)]
     private static partial Regex ProxyNamespace();
 
     [GeneratedRegex(@"^\| (?<room>Etcd\.[\w.]+) \|[^|]*\| (?<uses>[^|]*) \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]

@@ -1,8 +1,8 @@
+using Etcd.App.Commands.Gateway;
+using Etcd.App.Commands.GrpcProxy;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Gateway;
-using Etcd.Hosting.GrpcProxying;
 using Etcd.Hosting.V2Proxying;
 using Etcd.Simulation.Model;
 using Etcd.TestKit;

@@ -1,4 +1,4 @@
-using Etcd.Hosting.DiscoveryServing;
+using Etcd.App.Commands.Discovery;
 
 namespace Etcd.Hosting.Tests.Discovery;
 

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 
-namespace Etcd.Hosting.Commands;
+namespace Etcd.App.Commands;
 
 /// <summary><c>etcd NAME start [flags]</c>: its help and its flags, by the rules of Go's cobra and pflag (<c>Etcd.Cli</c>).</summary>
 /// <param name="name">The word after <c>etcd</c>.</param>

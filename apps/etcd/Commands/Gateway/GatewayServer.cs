@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
+using Etcd.Hosting;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
 using Etcd.Networking.Dns;
@@ -8,7 +9,7 @@ using Etcd.Networking.Sockets;
 using Etcd.Proxy.Gateway;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Gateway;
+namespace Etcd.App.Commands.Gateway;
 
 /// <summary>A gateway in this process (<c>etcd gateway start</c>).</summary>
 internal sealed class GatewayServer : IRunningServer

@@ -1,4 +1,4 @@
-namespace Etcd.Hosting.Commands;
+namespace Etcd.App.Commands;
 
 /// <summary>What came of reading the arguments of a sub-command: options to start with, or a text to print and end with.</summary>
 internal sealed record ParsedCommand<TOptions>

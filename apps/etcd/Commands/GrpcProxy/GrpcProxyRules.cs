@@ -7,7 +7,7 @@ using Etcd.Proxy.Calls;
 using Etcd.Proxy.Gateway;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.GrpcProxying;
+namespace Etcd.App.Commands.GrpcProxy;
 
 /// <summary>Which settings of a gRPC proxy cannot work together. Refusals are thrown as <see cref="BootException"/>.</summary>
 internal static class GrpcProxyRules

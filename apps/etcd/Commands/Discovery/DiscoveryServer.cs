@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Hosting;
 using Etcd.Hosting.Listening;
 using Etcd.Networking.Sockets;
 using Etcd.Proxy;
@@ -8,7 +9,7 @@ using Etcd.Proxy.Serving;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
-namespace Etcd.Hosting.DiscoveryServing;
+namespace Etcd.App.Commands.Discovery;
 
 /// <summary>The discovery service in this process (<c>etcd discovery</c>).</summary>
 internal sealed class DiscoveryServer : IRunningServer

@@ -1,8 +1,9 @@
 using Etcd.Cli;
 using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
 
-namespace Etcd.Hosting.DiscoveryServing;
+namespace Etcd.App.Commands.Discovery;
 
 /// <summary>What <c>etcd discovery</c> was told. Names and variables are those of the <c>discovery.etcd.io</c> program, and some more.</summary>
 internal sealed class DiscoveryServerOptions
@@ -113,7 +114,7 @@ internal sealed class DiscoveryServerOptions
     {
         string full = "http://" + (text.StartsWith(':') ? "0.0.0.0" + text : text);
         return EndpointUrls.TryParse(full, out IReadOnlyList<Uri> urls) is { } problem ? problem
-            : Listening.ListenAddress.AddressOf(urls[0]) is not null ? Put(() => set(urls[0]))
+            : ListenAddress.AddressOf(urls[0]) is not null ? Put(() => set(urls[0]))
             : "the host must be an IP address of this machine";
     }
 

@@ -4,7 +4,7 @@ using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
-namespace Etcd.Hosting.GrpcProxying;
+namespace Etcd.App.Commands.GrpcProxy;
 
 /// <summary>The two sides of a gRPC proxy: TLS of its clients ends here, and the members see the proxy's own certificate or none.</summary>
 internal sealed class GrpcProxyTls : IDisposable

@@ -1,8 +1,7 @@
-using Etcd.Hosting.Commands;
 using Etcd.Hosting.Discovery;
-using static Etcd.Cli.OptionFlags<Etcd.Hosting.Gateway.GatewayOptions>;
+using static Etcd.Cli.OptionFlags<Etcd.App.Commands.Gateway.GatewayOptions>;
 
-namespace Etcd.Hosting.Gateway;
+namespace Etcd.App.Commands.Gateway;
 
 /// <summary>What <c>etcd gateway start</c> was told.</summary>
 internal sealed class GatewayOptions

@@ -5,6 +5,7 @@ using Etcd.Client;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
+using Etcd.Hosting;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
@@ -16,7 +17,7 @@ using Etcd.Server.Boot;
 using Etcd.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace Etcd.Hosting.GrpcProxying;
+namespace Etcd.App.Commands.GrpcProxy;
 
 /// <summary>A gRPC proxy in this process (<c>etcd grpc-proxy start</c>).</summary>
 internal sealed class GrpcProxyServer : IRunningServer

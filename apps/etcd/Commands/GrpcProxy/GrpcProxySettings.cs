@@ -1,9 +1,8 @@
-using Etcd.Hosting.Commands;
 using Etcd.Hosting.Discovery;
 using Etcd.Proxy.Calls;
-using static Etcd.Cli.OptionFlags<Etcd.Hosting.GrpcProxying.GrpcProxySettings>;
+using static Etcd.Cli.OptionFlags<Etcd.App.Commands.GrpcProxy.GrpcProxySettings>;
 
-namespace Etcd.Hosting.GrpcProxying;
+namespace Etcd.App.Commands.GrpcProxy;
 
 /// <summary>What <c>etcd grpc-proxy start</c> was told.</summary>
 internal sealed class GrpcProxySettings

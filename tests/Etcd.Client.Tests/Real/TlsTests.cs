@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Protocol.Auth;
+using Etcd.Protocol.Errors;
 using Etcd.TestKit;
 
 namespace Etcd.Client.Tests.Real;
@@ -85,8 +87,19 @@ public sealed class TlsTests : IDisposable
         tls.ClientCertificateContext = SslStreamCertificateContext.Create(
             X509Certificate2.CreateFromPemFile(_folder.Combine("client.pem"), _folder.Combine("client.key")), additionalCertificates: null, offline: true);
         using EtcdClient client = Connect(tls, $"https://{server.Endpoint}");
+        await client.Auth.UserAddAsync("root", password: null, Cancelled);
+        await client.Auth.RoleAddAsync("root", Cancelled);
+        await client.Auth.UserGrantRoleAsync("root", "root", Cancelled);
+        await client.Auth.RoleAddAsync("writer", Cancelled);
+        await client.Auth.RoleGrantPermissionAsync("writer", Permission.Types.Type.Write, "a", Cancelled);
+        await client.Auth.UserAddAsync("client", password: null, Cancelled);
+        await client.Auth.UserGrantRoleAsync("client", "writer", Cancelled);
+        await client.Auth.EnableAsync(Cancelled);
 
         await client.Kv.PutAsync("a", "1", Cancelled);
+        EtcdClientException denial = await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.PutAsync("b", "1", Cancelled));
+
+        Assert.True(denial.Is(EtcdError.PermissionDenied), denial.Message);
     }
 
     public void Dispose()

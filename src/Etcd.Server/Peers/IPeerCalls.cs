@@ -98,7 +98,7 @@ public sealed record PeerVersions(string Server, string Cluster, string Storage 
     /// <summary>Names of the features that the member supports; null from Go's members, for which the server version decides.</summary>
     public IReadOnlyList<string>? Features { get; init; }
 
-    /// <summary>The index of its v2 store; null while that has keys or accounts, and from Go's members and sharp.7.</summary>
+    /// <summary>The index of its v2 store; null while that has keys or accounts, and from Go's members.</summary>
     public ulong? V2Index { get; init; }
 }
 

@@ -263,6 +263,17 @@ public sealed class JoinTests
     }
 
     [Fact]
+    public async Task Newcomer_ThatNamesNoVersion_GetsNoKeys()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string token = await cluster.InviteAsync("b");
+
+        await RejectedAsync(AskAsync(token, static request => request.AuthorityVersion = 0), "runs a release that is too old");
+
+        Assert.Single(await cluster.MembersAsync());
+    }
+
+    [Fact]
     public async Task Join_FailsWithoutHavingSeenItsWelcome_RemovesItsLearner()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

@@ -93,6 +93,19 @@ check_commit() {
   esac
 }
 
+# use_earlier_release VERSION: sets the variables with which tests/Year and the trial helm_3 begin at the release before that one.
+use_earlier_release() {
+  local earlier tarballs
+  earlier=$(awk -v this="$1" '/^## [0-9]/ && $2 != this { print $2; exit }' CHANGELOG.md)
+  if [ -z "$earlier" ]; then return; fi
+  EARLIER=$(realpath -m "${EARLIER:-out/release/$earlier}")
+  tarballs=("$EARLIER"/etcd-*-"$(uname -m | sed 's/x86_64/amd64/;s/aarch64/arm64/')".tar.gz)
+  [ -f "${tarballs[0]}" ] || fail "the upgrade tests need the packages of $earlier; put them into $EARLIER, or name their folder in EARLIER"
+  mkdir -p "$steps/earlier"
+  tar -xzf "${tarballs[0]}" -C "$steps/earlier" --strip-components 1
+  export EARLIER ETCD_UPGRADE_FROM=$steps/earlier/bin/etcd
+}
+
 # Tests read the working tree, so their results hold for the commit only if no file was touched since its first step.
 sources_are_untouched() {
   local file
@@ -124,6 +137,7 @@ make_release() {
   # A test whose program is missing must fail, not be skipped.
   export CI=true
   unset_test_settings
+  use_earlier_release "$version"
 
   # The page comes first, or the server would be compiled again for it.
   step page ./dev page

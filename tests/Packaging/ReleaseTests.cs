@@ -37,6 +37,29 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public void UpgradeTests_BeginAtThePreviousRelease_WhosePackagesAreRequired()
+    {
+        using var folder = new TempDirectory();
+        const string Script = """
+            set -euo pipefail
+            source "$0"
+            cd "$1"
+            steps=$1/steps EARLIER=
+            fail() { echo "$*"; exit 1; }
+            printf '## %s\n' Unreleased 9 8 7 >CHANGELOG.md
+            (use_earlier_release 9) || mkdir -p out/release/8 etcd-8/bin
+            echo eight >etcd-8/bin/etcd
+            for arch in amd64 arm64; do tar -czf out/release/8/etcd-8-$arch.tar.gz etcd-8; done
+            use_earlier_release 9
+            bash -c 'cat "$ETCD_UPGRADE_FROM"; basename "$EARLIER"'
+            """;
+
+        ToolResult result = RealTool.Run("/bin/bash", ["-c", Script, Path.Combine(Packages.Sources, "release.sh"), folder.Path]);
+
+        Assert.Matches("^the upgrade tests need the packages of 8;.*\neight\n8\n$", result.Succeeded().Output);
+    }
+
+    [Fact]
     public void StepThatCannotBeRecorded_FailsTheRelease()
     {
         using var folder = new TempDirectory();

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # manual.sh INTO: copies the manual, and the examples that it links to, into a folder. They keep the paths that they have in the
-# repository, so links between them work. A link to any other file becomes that file's path. Each path that the index lists
-# for earlier releases gets a page of one line.
+# repository, so links between them work. A link to any other file becomes that file's path.
 set -euo pipefail
 
 mkdir -p "$1"
@@ -13,9 +12,6 @@ find CHANGELOG.md SECURITY.md docs apps/*/README.md benchmarks/RESULTS.md packag
   packaging/monitoring/{alerts.yml,grafana.json} -type f -exec cp --parents --no-preserve=mode -t "$into" {} +
 
 cd "$into"
-# shellcheck disable=SC2016 # The backquotes are Markdown's.
-sed -n 's/^| `\([a-z-]*\.md\)` | \(.*\) |$/\1 \2/p' docs/README.md | while read -r old link; do echo "See $link." >"docs/$old"; done
-
 shopt -s globstar
 for page in **/*.md; do
   text=$(<"$page")

@@ -147,7 +147,6 @@ public sealed partial class PackageTests(Packages packages)
     private static void AssertManual(string prefix)
     {
         string manual = Path.Combine(prefix, "share", "doc", "etcd"), sources = Path.Combine(Packages.Sources, "..", "docs");
-        Assert.Equal("See [Sizing](deploy/sizing.md).\n", File.ReadAllText(Path.Combine(manual, "docs/sizing.md")));
         Assert.Empty(Directory.GetFiles(manual, "*.md", SearchOption.AllDirectories).SelectMany(static page => Links(page)
             .Where(link => !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link))).Select(link => $"{page}: {link}")));
         // Only links to source code may have become plain text.

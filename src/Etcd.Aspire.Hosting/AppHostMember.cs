@@ -64,13 +64,16 @@ internal sealed class AppHostMember(EtcdResource resource, MemberAddress address
         Uri clients = new($"http://127.0.0.1:{(port == 0 ? FreePort() : port)}"), peers = new("http://127.0.0.1:0");
         var options = new ServerOptions
         {
-            Name = resource.Name,
-            DataDir = folder,
+            Member =
+            {
+                Name = resource.Name,
+                DataDirectory = folder,
+                InitialCluster = $"{resource.Name}={peers.OriginalString}",
+            },
             ListenClientUrls = [clients],
             AdvertiseClientUrls = [clients],
             ListenPeerUrls = [peers],
             InitialAdvertisePeerUrls = [peers],
-            InitialCluster = $"{resource.Name}={peers.OriginalString}",
         };
         await using EtcdServer server = await EtcdServer.StartAsync(options, log, _stopping.Token);
         using var client = new EtcdClient(clients.OriginalString);

@@ -40,10 +40,10 @@ internal static class Deployments
         return new(new StatefulSet(options.Member, kubernetes), calls, RealFileSystem.Instance, options.Member, TimeProvider.System, log)
         {
             Pki = KeeperSetup.PkiOf(options, log),
-            ChecksClientCertificates = options.ClientTls.ClientCertAuth,
+            ChecksClientCertificates = options.ClientTls.Settings.ClientCertAuth,
             RootPassword = options.Pod.RootPassword,
             Backups = backups,
-            Namespace = ApiConnection.FindOwnNamespace(options.Name),
+            Namespace = ApiConnection.FindOwnNamespace(options.Member.Name),
             SeparatesCopy = options.Pod.SeparatesCopy,
         };
     }

@@ -26,7 +26,7 @@ internal static class EncryptionSetup
         try
         {
             return KeySources.OfProcess.OpenForMember(
-                options.EncryptionKey, options.EncryptionRecoveryKey, [options.DataDir, options.WalDir],
+                options.EncryptionKey, options.EncryptionRecoveryKey, [options.Member.DataDirectory, options.Member.WalDirectory],
                 (problem, fix) => log.For("hosting").Warn(problem, ("fix", fix)));
         }
         catch (KeyException invalid)
@@ -49,7 +49,7 @@ internal static class EncryptionSetup
         {
             log.For("hosting").Warn(
                 $"{path} stays in plain text, because --seal-keys changes no file outside the member's folders",
-                ("fix", $"move it into {Path.GetDirectoryName(options.PeerTls.KeyFile)}, and name it there"));
+                ("fix", $"move it into {Path.GetDirectoryName(options.PeerTls.Settings.KeyFile)}, and name it there"));
         }
     }
 }

@@ -15,14 +15,16 @@ internal static class ServerStart
     public static async Task<IRunningServer> RunAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
         Logger own = log.For("hosting");
-        bool wasMember = Directory.Exists(Path.Combine(options.DataDir, "member")), wasProxy = Directory.Exists(Path.Combine(options.DataDir, "proxy"));
+        bool wasMember = Directory.Exists(Path.Combine(options.Member.DataDirectory, "member"));
+        bool wasProxy = Directory.Exists(Path.Combine(options.Member.DataDirectory, "proxy"));
         if (wasMember || wasProxy)
-            own.Info("server has been already initialized", ("data-dir", options.DataDir), ("dir-type", wasMember ? "member" : "proxy"));
+            own.Info("server has been already initialized", ("data-dir", options.Member.DataDirectory),
+                ("dir-type", wasMember ? "member" : "proxy"));
         // With both, the member's start refuses and says so.
         if (!wasMember && (wasProxy || options.Proxy.IsOn))
             return await V2ProxyServer.StartAsync(options, log, cancellationToken);
         if (options.Proxy.IsOn)
-            own.Warn("--proxy is ignored: the data directory belongs to a member", ("data-dir", options.DataDir));
+            own.Warn("--proxy is ignored: the data directory belongs to a member", ("data-dir", options.Member.DataDirectory));
         try
         {
             return await EtcdServer.StartAsAsync(deployment: null, options, log, cancellationToken);
@@ -30,7 +32,7 @@ internal static class ServerStart
         catch (ClusterFullException) when (options.Discovery.Fallback == "proxy")
         {
             own.Warn("discovery cluster is full, falling back to proxy", ("fallback-proxy", options.Discovery.Fallback));
-            RemoveEmpty(Path.Combine(options.DataDir, "member"));
+            RemoveEmpty(Path.Combine(options.Member.DataDirectory, "member"));
             return await V2ProxyServer.StartAsync(options, log, cancellationToken);
         }
     }

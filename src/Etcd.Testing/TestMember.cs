@@ -83,28 +83,31 @@ internal sealed class TestMember
         var client = new Uri($"{(certificates is null ? "http" : "https")}://{Host}:{TestPorts.Next()}");
         var options = new ServerOptions
         {
-            Name = name,
-            DataDir = folder,
-            InitialCluster = cluster,
+            Member =
+            {
+                Name = name,
+                DataDirectory = folder,
+                InitialCluster = cluster,
+                UnsafeNoFsync = true,
+                BcryptCost = 4, // The least. Passwords of tests need no protection, and each log-in would take a twentieth of a second.
+                HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+            },
             ListenPeerUrls = [peer],
             InitialAdvertisePeerUrls = [peer],
             ListenClientUrls = [client],
             AdvertiseClientUrls = [client],
-            UnsafeNoFsync = true,
-            BcryptCost = 4, // The least. Passwords of tests need no protection, and each log-in would take a twentieth of a second.
             // Members of one process need no time to reach each other. The election timeout is long enough for a busy machine.
-            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
         };
         options.Member.WalSegmentBytes = LogFileBytes;
         options.Member.LeaseClock = wanted.Clock;
         if (certificates is not null)
         {
-            options.ClientTls.CertFile = certificates.Server;
-            options.ClientTls.KeyFile = certificates.ServerKey;
-            options.ClientTls.ClientCertAuth = wanted.RequiresClientCertificate;
+            options.ClientTls.Settings.CertFile = certificates.Server;
+            options.ClientTls.Settings.KeyFile = certificates.ServerKey;
+            options.ClientTls.Settings.ClientCertAuth = wanted.RequiresClientCertificate;
             if (wanted.RequiresClientCertificate) // With this file alone, etcd wants a certificate of every client.
-                options.ClientTls.TrustedCaFile = certificates.Authority;
+                options.ClientTls.Settings.TrustedCaFile = certificates.Authority;
         }
         return options;
     }

@@ -11,8 +11,8 @@ public sealed class CommandLineTests
     {
         ParsedCommandLine parsed = Parse();
         Assert.Null(parsed.Failure);
-        Assert.Equal("default.etcd", parsed.Options.DataDir);
-        Assert.Equal("default=http://localhost:2380", parsed.Options.InitialCluster);
+        Assert.Equal("default.etcd", parsed.Options.Member.DataDirectory);
+        Assert.Equal("default=http://localhost:2380", parsed.Options.Member.InitialCluster);
         Assert.Equal([new Uri("http://localhost:2379")], parsed.Options.ListenClientUrls);
     }
 
@@ -34,14 +34,15 @@ public sealed class CommandLineTests
     [InlineData("-name=x")]
     [InlineData("--name=x")]
     [InlineData("--name", "y", "--name", "x")]
-    public void Parse_GoFlagForms_MeanTheSame(params string[] arguments) => Assert.Equal("x", Parse(arguments).Options.Name);
+    public void Parse_GoFlagForms_MeanTheSame(params string[] arguments) => Assert.Equal("x", Parse(arguments).Options.Member.Name);
 
     [Theory]
     [InlineData("--pre-vote", true)]
     [InlineData("--pre-vote=false", false)]
     [InlineData("--pre-vote=0", false)]
     [InlineData("-pre-vote=T", true)]
-    public void Parse_Bool_StandsAloneOrHasAValue(string argument, bool value) => Assert.Equal(value, Parse(argument).Options.PreVote);
+    public void Parse_Bool_StandsAloneOrHasAValue(string argument, bool value) =>
+        Assert.Equal(value, Parse(argument).Options.Member.PreVote);
 
     /// <summary>A bool takes no separate value: what follows is an argument of its own, which etcd refuses.</summary>
     [Fact]
@@ -89,10 +90,10 @@ public sealed class CommandLineTests
             ["--name", "flag"],
             ("ETCD_NAME", "variable"), ("ETCD_SNAPSHOT_COUNT", "77"), ("ETCD_LOG_LEVEL", "warn"), ("ETCD_UNKNOWN_THING", "1"), ("ETCD_DATA_DIR", ""), ("PATH", "x"));
         Assert.Null(parsed.Failure);
-        Assert.Equal("flag", parsed.Options.Name);
-        Assert.Equal(77ul, parsed.Options.SnapshotCount);
+        Assert.Equal("flag", parsed.Options.Member.Name);
+        Assert.Equal(77ul, parsed.Options.Member.SnapshotCount);
         Assert.Equal(LogLevel.Warn, parsed.Options.LogLevel);
-        Assert.Equal("flag.etcd", parsed.Options.DataDir);
+        Assert.Equal("flag.etcd", parsed.Options.Member.DataDirectory);
         Assert.Contains("recognized environment variable ETCD_NAME, but unused: shadowed by corresponding flag", Texts(parsed));
         Assert.Contains("recognized and used environment variable ETCD_SNAPSHOT_COUNT=77", Texts(parsed));
         Assert.Contains("unrecognized environment variable ETCD_UNKNOWN_THING", Texts(parsed));
@@ -139,8 +140,10 @@ public sealed class CommandLineTests
         Assert.All([flag, variable], static parsed =>
         {
             Assert.Null(parsed.Failure);
-            Assert.Equal(("ca.crt", true), (parsed.Options.ClientTls.TrustedCaFile, parsed.Options.ClientTls.ClientCertAuth));
-            Assert.Equal(("peer-ca.crt", true), (parsed.Options.PeerTls.TrustedCaFile, parsed.Options.PeerTls.ClientCertAuth));
+            Assert.Equal(("ca.crt", true),
+                (parsed.Options.ClientTls.Settings.TrustedCaFile, parsed.Options.ClientTls.Settings.ClientCertAuth));
+            Assert.Equal(("peer-ca.crt", true),
+                (parsed.Options.PeerTls.Settings.TrustedCaFile, parsed.Options.PeerTls.Settings.ClientCertAuth));
             Assert.Contains(Texts(parsed), static notice => notice.Contains("--trusted-ca-file with --client-cert-auth", StringComparison.Ordinal));
         });
     }
@@ -198,7 +201,7 @@ public sealed class CommandLineTests
         Assert.Null(Parse("--proxy=on", "--listen-client-urls=http://127.0.0.1:1").Failure);
         ParsedCommandLine discovering = Parse("--discovery=http://a/b", "--listen-client-urls=http://127.0.0.1:1");
         Assert.Null(discovering.Failure);
-        Assert.Equal("", discovering.Options.InitialCluster);
+        Assert.Equal("", discovering.Options.Member.InitialCluster);
         Assert.NotNull(Parse("--discovery=http://a/b", "--discovery-fallback=exit", "--listen-client-urls=http://127.0.0.1:1").Failure);
     }
 
@@ -216,7 +219,7 @@ public sealed class CommandLineTests
     public void Parse_VariableInQuotes_IsReadWithoutThem()
     {
         ParsedCommandLine parsed = Parse([], ("ETCD_SNAPSHOT_COUNT", "\"100\""), ("ETCD_DISCOVERY_PASSWORD", "secret"));
-        Assert.Equal(100ul, parsed.Options.SnapshotCount);
+        Assert.Equal(100ul, parsed.Options.Member.SnapshotCount);
         Assert.DoesNotContain(Texts(parsed), static text => text.Contains("secret", StringComparison.Ordinal));
     }
 
@@ -226,7 +229,8 @@ public sealed class CommandLineTests
     {
         ParsedCommandLine parsed = Parse([], ("ETCD_INITIAL_CLUSTER_STATE", "existing  "), ("ETCD_NAME", "m1\n"), ("ETCD_DISCOVERY_PASSWORD", " a b \r\n"));
         Assert.Null(parsed.Failure);
-        Assert.Equal(("existing", "m1", " a b "), (parsed.Options.InitialClusterState, parsed.Options.Name, parsed.Options.Discovery.Password));
+        Assert.Equal(("existing", "m1", " a b "),
+            (parsed.Options.InitialClusterState, parsed.Options.Member.Name, parsed.Options.Discovery.Password));
         Assert.Contains("ETCD_NAME had blanks or line breaks around its value; they were removed", Texts(parsed));
     }
 
@@ -235,7 +239,8 @@ public sealed class CommandLineTests
     [InlineData(true, "--enable-v2", "--v2-deprecation=gone")]
     [InlineData(false, "--enable-v2=false")]
     [InlineData(false, "--v2-deprecation=write-only")]
-    public void Parse_V2Switches_DecideTogether(bool isOn, params string[] arguments) => Assert.Equal(isOn, Parse(arguments).Options.EnableV2);
+    public void Parse_V2Switches_DecideTogether(bool isOn, params string[] arguments) =>
+        Assert.Equal(isOn, Parse(arguments).Options.Api.EnableV2);
 
     [Fact]
     public void Parse_TlsFlags_ReachTheirSide()
@@ -243,10 +248,11 @@ public sealed class CommandLineTests
         ServerOptions options = Parse(
             "--cert-file=a", "--key-file=b", "--client-cert-auth", "--trusted-ca-file=c", "--peer-cert-file=d", "--peer-cert-allowed-cn=x,y",
             "--experimental-peer-skip-client-san-verification", "--cipher-suites=S,T", "--peer-auto-tls").Options;
-        Assert.Equal(("a", "b", "c", true), (options.ClientTls.CertFile, options.ClientTls.KeyFile, options.ClientTls.TrustedCaFile, options.ClientTls.ClientCertAuth));
-        Assert.Equal("d", options.PeerTls.CertFile);
-        Assert.Equal(["x", "y"], options.PeerTls.AllowedCommonNames);
-        Assert.True(options.PeerTls is { SkipsClientSanVerification: true, AutoTls: true, ClientCertAuth: false });
+        Assert.Equal(("a", "b", "c", true), (options.ClientTls.Settings.CertFile, options.ClientTls.Settings.KeyFile,
+            options.ClientTls.Settings.TrustedCaFile, options.ClientTls.Settings.ClientCertAuth));
+        Assert.Equal("d", options.PeerTls.Settings.CertFile);
+        Assert.Equal(["x", "y"], options.PeerTls.Settings.AllowedCommonNames);
+        Assert.True(options.PeerTls is { Settings.SkipsClientSanVerification: true, AutoTls: true, Settings.ClientCertAuth: false });
         Assert.Equal(["S", "T"], options.CipherSuites);
     }
 
@@ -266,7 +272,7 @@ public sealed class CommandLineTests
     public void Parse_SpellingsOfGo_AreRead()
     {
         ServerOptions options = Parse("--log-level=DEBUG", "--quota-backend-bytes=0x10", "--max-txn-ops=1_000", "--v2-deprecation=write-only-skip-check").Options;
-        Assert.Equal((LogLevel.Debug, 16L, 1000), (options.LogLevel, options.QuotaBackendBytes, options.MaxTxnOps));
+        Assert.Equal((LogLevel.Debug, 16L, 1000), (options.LogLevel, options.Member.Backend.QuotaBackendBytes, options.Api.MaxTxnOps));
         Assert.Equal([LogLevel.Warn, LogLevel.Panic, LogLevel.Info], new[] { "WARN", "dpanic", "" }.Select(static level => Parse("--log-level=" + level).Options.LogLevel));
         ParsedCommandLine duration = Parse("--auto-compaction-mode=revision", "--auto-compaction-retention=1h");
         Assert.Null(duration.Failure);
@@ -302,7 +308,7 @@ public sealed class CommandLineTests
         var options = new ServerOptions { ListenClientUrls = [new Uri(listen)], AdvertiseClientUrls = [new Uri(advertise)], ListenPeerUrls = [new Uri("http://0.0.0.0:2380")] };
         Assert.Null(OptionRules.Check(options, [], static () => "10.0.0.5"));
         Assert.Equal(new Uri(result), options.AdvertiseClientUrls[0]);
-        Assert.Equal("default=http://10.0.0.5:2380", options.InitialCluster);
+        Assert.Equal("default=http://10.0.0.5:2380", options.Member.InitialCluster);
     }
 
     private static IEnumerable<string> Texts(ParsedCommandLine parsed) => parsed.Notices.Where(static notice => notice.Level > LogLevel.Debug).Select(static notice => notice.Text);

@@ -44,18 +44,21 @@ public sealed class ConfigFileTests : IDisposable
               skip-client-san-verification: true
             feature-gates: CompactHashCheck=false
             """).Options;
-        Assert.Equal(("m1", "m1.etcd", 100ul), (options.Name, options.DataDir, options.SnapshotCount));
+        Assert.Equal(("m1", "m1.etcd", 100ul), (options.Member.Name, options.Member.DataDirectory, options.Member.SnapshotCount));
         Assert.Equal(2, options.ListenClientUrls.Count);
-        Assert.Equal((TimeSpan.FromSeconds(5), TimeSpan.FromHours(1)), (options.WatchProgressNotifyInterval, options.CorruptCheckTime));
+        Assert.Equal((TimeSpan.FromSeconds(5), TimeSpan.FromHours(1)),
+            (options.Api.WatchProgressInterval, options.Member.CorruptCheckInterval));
         Assert.Equal(["stderr"], options.LogOutputs);
         Assert.Equal(2, options.CipherSuites.Count);
         Assert.True(options.SocketReusePort);
-        Assert.Equal(("c.pem", true, "ca.pem"), (options.ClientTls.CertFile, options.ClientTls.ClientCertAuth, options.ClientTls.TrustedCaFile));
-        Assert.Equal(["a", "b"], options.ClientTls.AllowedCommonNames);
-        Assert.True(options.PeerTls is { KeyFile: "k.pem", AutoTls: true, SkipsClientSanVerification: true, ClientCertAuth: false });
-        Assert.Equal(["x"], options.PeerTls.AllowedHostnames);
+        Assert.Equal(("c.pem", true, "ca.pem"),
+            (options.ClientTls.Settings.CertFile, options.ClientTls.Settings.ClientCertAuth, options.ClientTls.Settings.TrustedCaFile));
+        Assert.Equal(["a", "b"], options.ClientTls.Settings.AllowedCommonNames);
+        Assert.True(options.PeerTls is { Settings.KeyFile: "k.pem", AutoTls: true, Settings.SkipsClientSanVerification: true,
+            Settings.ClientCertAuth: false });
+        Assert.Equal(["x"], options.PeerTls.Settings.AllowedHostnames);
         Assert.False(options.CompactHashCheck);
-        Assert.Equal("m1=http://localhost:2380", options.InitialCluster);
+        Assert.Equal("m1=http://localhost:2380", options.Member.InitialCluster);
     }
 
     [Fact]
@@ -65,10 +68,11 @@ public sealed class ConfigFileTests : IDisposable
         var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCD_SNAPSHOT_COUNT"] = "7", ["PATH"] = "x" };
         ParsedCommandLine parsed = CommandLine.Parse(["--config-file", path, "--name=flag", "--data-dir=d"], environment);
         Assert.Null(parsed.Failure);
-        Assert.Equal(("file", "file.etcd", 10_000ul), (parsed.Options.Name, parsed.Options.DataDir, parsed.Options.SnapshotCount));
+        Assert.Equal(("file", "file.etcd", 10_000ul),
+            (parsed.Options.Member.Name, parsed.Options.Member.DataDirectory, parsed.Options.Member.SnapshotCount));
         Assert.Contains(Notice.Warn("ignored because of --config-file: --data-dir, --name, ETCD_SNAPSHOT_COUNT"), parsed.Notices);
         environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCD_CONFIG_FILE"] = path };
-        Assert.Equal("file", CommandLine.Parse([], environment).Options.Name);
+        Assert.Equal("file", CommandLine.Parse([], environment).Options.Member.Name);
     }
 
     /// <summary>File, line, key, and what to do.</summary>
@@ -100,7 +104,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Parse_WindowsPathInDoubleQuotes_AsksForSingleQuotes(string path)
     {
         Assert.Contains("such as a path of Windows, in single quotes", Parse($"data-dir: \"{path}\"\n").Failure, StringComparison.Ordinal);
-        Assert.Equal(path, Parse($"data-dir: '{path}'\n").Options.DataDir);
+        Assert.Equal(path, Parse($"data-dir: '{path}'\n").Options.Member.DataDirectory);
     }
 
     [Fact]
@@ -116,8 +120,8 @@ public sealed class ConfigFileTests : IDisposable
     {
         ParsedCommandLine parsed = Parse("snapshot-cuont: 5\nclient-cert-auth: true\npeer-key-file: k\nclient-transport-security: {cert: x}\n");
         Assert.Null(parsed.Failure);
-        Assert.True(parsed.Options.ClientTls.ClientCertAuth);
-        Assert.Equal("k", parsed.Options.PeerTls.KeyFile);
+        Assert.True(parsed.Options.ClientTls.Settings.ClientCertAuth);
+        Assert.Equal("k", parsed.Options.PeerTls.Settings.KeyFile);
         string[] warnings = [.. parsed.Notices.Where(static notice => notice.Level == LogLevel.Warn).Select(static notice => notice.Text)];
         Assert.Contains(warnings, static text => text.EndsWith("snapshot-cuont is not a setting and was ignored (did you mean snapshot-count?)", StringComparison.Ordinal));
         Assert.Contains(warnings, static text => text.Contains("line 2: client-cert-auth was used, but other releases of etcd look for it in client-transport-security", StringComparison.Ordinal));
@@ -148,10 +152,13 @@ public sealed class ConfigFileTests : IDisposable
             """);
         Assert.Null(parsed.Failure);
         ServerOptions options = parsed.Options;
-        Assert.Equal(("m", "010", false, false), (options.Name, options.DataDir, options.PreVote, options.StrictReconfigCheck));
-        Assert.Equal((16ul, 1000, 50, 7), (options.SnapshotCount, options.MaxTxnOps, options.MaxWals, options.MaxSnapshots));
-        Assert.True(options.ClientTls is { CertFile: "c.pem", ClientCertAuth: true });
-        Assert.True(options.PeerTls is { CertFile: "c.pem", KeyFile: "k.pem", ClientCertAuth: true, AutoTls: true });
+        Assert.Equal(("m", "010", false, false),
+            (options.Member.Name, options.Member.DataDirectory, options.Member.PreVote, options.Member.StrictReconfigCheck));
+        Assert.Equal((16ul, 1000, 50, 7),
+            (options.Member.SnapshotCount, options.Api.MaxTxnOps, options.Member.MaxWalFiles, options.Member.MaxSnapshotFiles));
+        Assert.True(options.ClientTls is { Settings.CertFile: "c.pem", Settings.ClientCertAuth: true });
+        Assert.True(
+            options.PeerTls is { Settings.CertFile: "c.pem", Settings.KeyFile: "k.pem", Settings.ClientCertAuth: true, AutoTls: true });
         string[] warnings = [.. parsed.Notices.Where(static notice => notice.Level == LogLevel.Warn).Select(static notice => notice.Text)];
         Assert.Contains(warnings, static text => text.Contains("peer-transport-security.peer-key-file was used, but other releases of etcd look for it in peer-transport-security, as key-file", StringComparison.Ordinal));
     }
@@ -164,7 +171,7 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("!!str 7", "7")]
     public void Parse_TextThatLooksLikeSomethingElse_IsTheText(string written, string? meant = null)
     {
-        Assert.Equal(meant ?? written, Parse($"name: {written}\n").Options.Name);
+        Assert.Equal(meant ?? written, Parse($"name: {written}\n").Options.Member.Name);
         Assert.Equal("on", Parse("proxy: on\n").Options.Proxy.Mode);
     }
 
@@ -175,7 +182,7 @@ public sealed class ConfigFileTests : IDisposable
     public void Parse_RepeatedKey_CountsOnceWithAWarning(string text, string warning)
     {
         ParsedCommandLine parsed = Parse(text);
-        Assert.Equal("b", parsed.Options.Name);
+        Assert.Equal("b", parsed.Options.Member.Name);
         Assert.Contains(parsed.Notices, notice => notice.Text.EndsWith(warning, StringComparison.Ordinal));
     }
 
@@ -202,7 +209,7 @@ public sealed class ConfigFileTests : IDisposable
     {
         ParsedCommandLine parsed = Parse("ClientTLSInfo: {CRLFile: c.crl}\npeertlsinfo:\n  crlfile: p.crl\n  AllowedCNs: [a, b]\n");
         Assert.DoesNotContain(parsed.Notices, static notice => notice.Level == LogLevel.Warn);
-        Assert.Equal(("c.crl", "p.crl"), (parsed.Options.ClientTls.CrlFile, parsed.Options.PeerTls.CrlFile));
+        Assert.Equal(("c.crl", "p.crl"), (parsed.Options.ClientTls.Settings.CrlFile, parsed.Options.PeerTls.Settings.CrlFile));
         Assert.Contains("peer-cert-allowed-cn", parsed.Options.Explicit);
     }
 

@@ -31,9 +31,9 @@ public sealed class MemberSettingsTests : IDisposable
 
         Assert.Null(parsed.Failure);
         ServerOptions server = parsed.Options;
-        Assert.Equal(server.Name, settings[MemberSettings.Name] ?? "default");
-        Assert.Equal(server.DataDir, settings[MemberSettings.DataDirectory] ?? server.Name + ".etcd");
-        Assert.Equal(server.WalDir, settings[MemberSettings.WalDirectory] ?? "");
+        Assert.Equal(server.Member.Name, settings[MemberSettings.Name] ?? "default");
+        Assert.Equal(server.Member.DataDirectory, settings[MemberSettings.DataDirectory] ?? server.Member.Name + ".etcd");
+        Assert.Equal(server.Member.WalDirectory, settings[MemberSettings.WalDirectory] ?? "");
         Assert.Equal(string.Join(',', server.Member.PeerUrls), settings[MemberSettings.PeerUrls] ?? "http://localhost:2380");
         Assert.Equal(server.InitialClusterState, settings[MemberSettings.ClusterState] ?? "new");
         Assert.Equal(server.Discovery.Ways > 0, settings.UsesDiscovery);

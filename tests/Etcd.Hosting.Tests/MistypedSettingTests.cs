@@ -24,11 +24,11 @@ public sealed class MistypedSettingTests : IDisposable
     public void DataDirectory_ThatGoMadeWithTheStrayCharacter_IsKept(string stray)
     {
         string clean = _folder.Combine("data");
-        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.Member.DataDirectory);
         Directory.CreateDirectory(Path.Combine(clean + stray, "member"));
-        Assert.Equal(clean + stray, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+        Assert.Equal(clean + stray, Parse("ETCD_DATA_DIR", clean + stray).Options.Member.DataDirectory);
         Directory.CreateDirectory(Path.Combine(clean, "member"));
-        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.Member.DataDirectory);
     }
 
     [Theory]

@@ -18,7 +18,8 @@ public sealed class TransportPoliciesTests : IDisposable
     public void ClientFiles_WithoutASecureListener_AreNotOpened()
     {
         ServerOptions options = NewOptions("http://127.0.0.1:2379");
-        options.ClientTls.CertFile = options.ClientTls.TrustedCaFile = options.ClientTls.CrlFile = "/no/such/file";
+        options.ClientTls.Settings.CertFile = options.ClientTls.Settings.TrustedCaFile = options.ClientTls.Settings.CrlFile =
+            "/no/such/file";
         using TransportPolicies policies = Load(options);
         Assert.False(policies.Client.Settings.HasCertificate);
     }
@@ -39,7 +40,7 @@ public sealed class TransportPoliciesTests : IDisposable
     {
         ServerOptions options = NewOptions("https://127.0.0.1:2379");
         foreach (TransportSecurity side in new[] { options.ClientTls, options.PeerTls })
-            (side.AutoTls, side.ClientCertAuth, side.TrustedCaFile) = (true, true, _pki.CaFile);
+            (side.AutoTls, side.Settings.ClientCertAuth, side.Settings.TrustedCaFile) = (true, true, _pki.CaFile);
         using TransportPolicies policies = Load(options);
         Assert.True(policies.Client.Settings.DemandsClientCertificate);
         Assert.False(policies.Peer.Settings.DemandsClientCertificate);
@@ -53,9 +54,10 @@ public sealed class TransportPoliciesTests : IDisposable
         using var other = new TestPki("other CA");
         ServerOptions options = NewOptions("http://127.0.0.1:2379");
         TestPair pair = other.Issue("peer");
-        (options.PeerTls.CertFile, options.PeerTls.KeyFile, options.PeerTls.TrustedCaFile) = (pair.Cert, pair.Key, other.CaFile);
+        (options.PeerTls.Settings.CertFile, options.PeerTls.Settings.KeyFile, options.PeerTls.Settings.TrustedCaFile) =
+            (pair.Cert, pair.Key, other.CaFile);
         TransportPolicies.Verify(options, peersShareFiles: true);
-        options.PeerTls.TrustedCaFile = _pki.CaFile;
+        options.PeerTls.Settings.TrustedCaFile = _pki.CaFile;
         TransportPolicies.Verify(options, peersShareFiles: false);
         Assert.Contains(
             "would reject its peer certificate",
@@ -69,11 +71,13 @@ public sealed class TransportPoliciesTests : IDisposable
     {
         ServerOptions options = NewOptions("https://127.0.0.1:2379");
         TestPair pair = _pki.Issue("server");
-        (options.ClientTls.CertFile, options.ClientTls.KeyFile, options.ClientTls.TrustedCaFile) = (pair.Cert, pair.Key, _pki.CaFile);
+        (options.ClientTls.Settings.CertFile, options.ClientTls.Settings.KeyFile, options.ClientTls.Settings.TrustedCaFile) =
+            (pair.Cert, pair.Key, _pki.CaFile);
         TransportPolicies.Verify(options, peersShareFiles: false);
         string garbage = Path.Combine(_pki.Folder, "garbage");
         File.WriteAllText(garbage, "nonsense");
-        (options.ClientTls.CrlFile, options.ClientTls.TrustedCaFile) = isRevocationList ? (garbage, _pki.CaFile) : ("", garbage);
+        (options.ClientTls.Settings.CrlFile, options.ClientTls.Settings.TrustedCaFile) =
+            isRevocationList ? (garbage, _pki.CaFile) : ("", garbage);
         Load(options).Dispose();
         TlsConfigException found = Assert.Throws<TlsConfigException>(() => TransportPolicies.Verify(options, peersShareFiles: false));
         Assert.Contains(expected, found.Message + found.Fix, StringComparison.Ordinal);
@@ -84,5 +88,5 @@ public sealed class TransportPoliciesTests : IDisposable
     private static TransportPolicies Load(ServerOptions options) => TransportPolicies.Load(options, Logger.None, TimeProvider.System);
 
     private ServerOptions NewOptions(string clientUrl) =>
-        new() { DataDir = Path.Combine(_pki.Folder, "data"), ListenClientUrls = [new Uri(clientUrl)] };
+        new() { Member = { DataDirectory = Path.Combine(_pki.Folder, "data") }, ListenClientUrls = [new Uri(clientUrl)] };
 }

@@ -41,10 +41,11 @@ internal static class BitnamiServer
         }
         // For one replica the charts list no pods, and the default is right.
         options.Pod.ListsPods = true;
-        if (StatefulSet.Split(options.Name) is { Ordinal: var ordinal } && ordinal >= options.InitialCluster.Split(',').Length)
+        if (StatefulSet.Split(options.Member.Name) is { Ordinal: var ordinal }
+            && ordinal >= options.Member.InitialCluster.Split(',').Length)
         {
             throw new BootException(
-                $"{options.Name} is beyond the pods in ETCD_INITIAL_CLUSTER",
+                $"{options.Member.Name} is beyond the pods in ETCD_INITIAL_CLUSTER",
                 "change replicaCount with helm upgrade, not with kubectl scale");
         }
         if (PodFlags.Check(options) is not { } problem)

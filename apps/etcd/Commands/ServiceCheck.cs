@@ -30,7 +30,7 @@ internal static class ServiceCheck
             return report;
         if (!hasFailed && member is not null && options is not null)
             report = report.WithProblems("data", FindOtherData(member, service.PathOf(options.Member.DatabasePath)));
-        string[] data = options is null ? [] : [service.PathOf(options.DataDir), service.PathOf(options.WalDir)];
+        string[] data = options is null ? [] : [service.PathOf(options.Member.DataDirectory), service.PathOf(options.Member.WalDirectory)];
         return SystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0), member is not null);
     }
 

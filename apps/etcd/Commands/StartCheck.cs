@@ -99,7 +99,7 @@ internal static class StartCheck
         using IObjectStore store = ObjectStores.Open(options.ArchiveUrl);
         bool isNewCluster = !options.Member.JoinExisting && !Directory.Exists(options.Member.MemberDirectory);
         IReadOnlyList<int> timelines = await TimelineReader.ListTimelinesAsync(store, cancellationToken);
-        if (timelines.Count > 0 && isNewCluster && options.InitialCluster.Split(',').Length == 1)
+        if (timelines.Count > 0 && isNewCluster && options.Member.InitialCluster.Split(',').Length == 1)
             throw ArchiveInUse(store);
         await ArchiveTrial.RunAsync(store, timelines, cancellationToken);
     }

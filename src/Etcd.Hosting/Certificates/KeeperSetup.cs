@@ -32,8 +32,9 @@ internal static class KeeperSetup
     }
 
     /// <summary>The keys that the operator has made for tokens and for the audit log.</summary>
-    public static IEnumerable<string> GivenKeysOf(ServerOptions options) => Security.MemberFiles.PathsIn(options.AuthToken, "priv-key=")
-        .Append(options.Member.Audit.SigningKeyFile).Where(static path => path.Length > 0).Select(Path.GetFullPath);
+    public static IEnumerable<string> GivenKeysOf(ServerOptions options) =>
+        Security.MemberFiles.PathsIn(options.Member.AuthToken, "priv-key=")
+            .Append(options.Member.Audit.SigningKeyFile).Where(static path => path.Length > 0).Select(Path.GetFullPath);
 
     public static string FolderOf(ServerOptions options) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
 
@@ -43,12 +44,12 @@ internal static class KeeperSetup
         string[] serverHosts = HostsOf(options.AdvertiseClientUrls, [.. options.OtherNames, "127.0.0.1", "localhost"]);
         string[] peerHosts = HostsOf(options.InitialAdvertisePeerUrls, options.OtherNames);
         var files = new MemberCertificates(
-            new ManagedPair(EtcdRole.Server, client.CertFile, client.KeyFile, options.Name, serverHosts)
+            new ManagedPair(EtcdRole.Server, client.Settings.CertFile, client.Settings.KeyFile, options.Member.Name, serverHosts)
             {
                 HasAllHosts = options.Explicit.Contains("other-names"),
             },
-            new ManagedPair(EtcdRole.Peer, peer.CertFile, peer.KeyFile, options.Name, peerHosts),
-            client.TrustedCaFile, peer.TrustedCaFile)
+            new ManagedPair(EtcdRole.Peer, peer.Settings.CertFile, peer.Settings.KeyFile, options.Member.Name, peerHosts),
+            client.Settings.TrustedCaFile, peer.Settings.TrustedCaFile)
         {
             OperatorFolder = new ClusterLayout(Path.GetDirectoryName(folder) ?? folder).ClientFolder,
             Files = new ManagedFiles(RealFileSystem.Instance) { Protection = options.KeyProtection },
@@ -63,7 +64,7 @@ internal static class KeeperSetup
     [
         AuditLog.SigningKeyPath(new AuditOptions(), options.Member.AuditDirectory),
         .. GivenKeysOf(options)
-            .Where(path => Path.GetDirectoryName(path) == Path.GetDirectoryName(Path.GetFullPath(options.PeerTls.KeyFile))),
+            .Where(path => Path.GetDirectoryName(path) == Path.GetDirectoryName(Path.GetFullPath(options.PeerTls.Settings.KeyFile))),
     ];
 
     private static string[] HostsOf(IEnumerable<Uri> urls, IEnumerable<string> more) => [.. urls.Where(static url => url.Scheme == "https")

@@ -27,12 +27,13 @@ internal static class ComparedSettings
     {
         string[][] rows =
         [
-            ["heartbeat-interval", Number(options.HeartbeatInterval.TotalMilliseconds)],
+            ["heartbeat-interval", Number(options.Member.HeartbeatInterval.TotalMilliseconds)],
             ["election-timeout", Number(options.ElectionTimeout.TotalMilliseconds)],
-            ["quota-backend-bytes", Number(options.QuotaBackendBytes == 0 ? DefaultQuota : options.QuotaBackendBytes)],
+            ["quota-backend-bytes",
+                Number(options.Member.Backend.QuotaBackendBytes == 0 ? DefaultQuota : options.Member.Backend.QuotaBackendBytes)],
             ["max-request-bytes", Number(options.MaxRequestBytes)],
             ["max-txn-ops", Number(options.Api.MaxTxnOps)],
-            ["max-learners", Number(options.MaxLearners)],
+            ["max-learners", Number(options.Member.MaxLearners)],
             ["auto-compaction-retention", options.Member.AutoCompactionRevisions is > 0 and var revisions
                 ? $"{Number(revisions)} revisions"
                 : GoDuration.Format(options.Member.AutoCompactionPeriod)],
@@ -40,9 +41,9 @@ internal static class ComparedSettings
             ["auto-remove-dead-members-after", GoDuration.Format(options.Member.Autopilot.RemovesDeadAfter)],
             ["ca-dir", Presence(options.CaDir)],
             ["auth-token", tokens],
-            ["enable-v2", options.EnableV2 ? "true" : "false"],
+            ["enable-v2", options.Api.EnableV2 ? "true" : "false"],
             ["enable-grpc-gateway", options.Api.EnableGateway ? "true" : "false"],
-            ["client-cert-auth", options.ClientTls.ClientCertAuth ? "true" : "false"],
+            ["client-cert-auth", options.ClientTls.Settings.ClientCertAuth ? "true" : "false"],
             .. s_byValue.Select(flag => new[] { flag, ValueOf(flag, options) }),
             .. s_byHash.Select(flag => new[] { flag, HashOf(ValueOf(flag, options)) }),
             .. SharedSettings.FileFlags.Select(flag => new[] { flag, Presence(ValueOf(flag, options)) }),

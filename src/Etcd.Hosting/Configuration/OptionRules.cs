@@ -20,7 +20,7 @@ internal static class OptionRules
         DefaultHost.Advertise(options, notices, findHost ?? DefaultHost.Find);
         FillDefaults(options);
         WarnOfLostPorts(options, notices);
-        if (options.ClientTls is { AutoTls: true, CertFile.Length: 0, TrustedCaFile.Length: > 0 })
+        if (options.ClientTls is { AutoTls: true, Settings.CertFile.Length: 0, Settings.TrustedCaFile.Length: > 0 })
         {
             notices.Add(Notice.Warn(
                 "clients need a certificate from --trusted-ca-file, which Go's etcd ignores beside --auto-tls; "
@@ -46,14 +46,15 @@ internal static class OptionRules
 
     private static void FillDefaults(ServerOptions options)
     {
-        if (options.DataDir.Length == 0)
-            options.DataDir = options.Name + ".etcd";
+        if (options.Member.DataDirectory.Length == 0)
+            options.Member.DataDirectory = options.Member.Name + ".etcd";
         // A member that is still to discover the others does not know them yet.
-        if (options.InitialCluster.Length == 0 && options.Discovery.Ways == 0)
-            options.InitialCluster = string.Join(',', options.InitialAdvertisePeerUrls.Select(url => $"{options.Name}={EndpointUrls.Print(url)}"));
+        if (options.Member.InitialCluster.Length == 0 && options.Discovery.Ways == 0)
+            options.Member.InitialCluster =
+                string.Join(',', options.InitialAdvertisePeerUrls.Select(url => $"{options.Member.Name}={EndpointUrls.Print(url)}"));
         options.Member.IsV2Explicit = options.Explicit.Contains("enable-v2");
         if (options.V2Deprecation != "not-yet" && !options.Member.IsV2Explicit)
-            options.EnableV2 = false;
+            options.Api.EnableV2 = false;
     }
 
     /// <summary>Compat: etcd 3.6 refuses a setting under its old and its new name at once, since one of them would be ignored.</summary>
@@ -65,7 +66,7 @@ internal static class OptionRules
     private static string? CheckBootstrap(ServerOptions options)
     {
         DiscoverySettings discovery = options.Discovery;
-        if (discovery.Ways + (options.InitialCluster.Length > 0 ? 1 : 0) > 1)
+        if (discovery.Ways + (options.Member.InitialCluster.Length > 0 ? 1 : 0) > 1)
             return Refusal("multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         return (discovery.Token.Length > 0) == (discovery.Endpoints.Count > 0) ? null : Refusal("both --discovery-token and --discovery-endpoints must be set");
     }
@@ -85,7 +86,7 @@ internal static class OptionRules
 
     private static string? CheckTimes(ServerOptions options)
     {
-        double heartbeat = options.HeartbeatInterval.TotalMilliseconds, election = options.ElectionTimeout.TotalMilliseconds;
+        double heartbeat = options.Member.HeartbeatInterval.TotalMilliseconds, election = options.ElectionTimeout.TotalMilliseconds;
         if (heartbeat <= 0)
             return $"--heartbeat-interval must be >0 (set to {heartbeat}ms)";
         if (election <= 0)

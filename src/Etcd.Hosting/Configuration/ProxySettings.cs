@@ -8,10 +8,6 @@ internal sealed class ProxySettings
     /// <summary><c>off</c>, <c>readonly</c> or <c>on</c>.</summary>
     public string Mode { get; set => (field, Options.IsReadOnly) = (value, value == "readonly"); } = "off";
 
-    public TimeSpan FailureWait { get => Options.FailureWait; set => Options.FailureWait = value; }
-
-    public TimeSpan RefreshInterval { get => Options.RefreshInterval; set => Options.RefreshInterval = value; }
-
     public TimeSpan DialTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     public TimeSpan WriteTimeout { get; set; } = TimeSpan.FromSeconds(5);
@@ -22,5 +18,5 @@ internal sealed class ProxySettings
     public bool IsOn => Mode != "off";
 
     /// <summary>What the proxy itself reads.</summary>
-    internal ProxyOptions Options { get; } = new();
+    public ProxyOptions Options { get; } = new();
 }

@@ -50,9 +50,9 @@ internal static class Safeguards
     /// <summary>Go's etcd ignores such a setting too, so a member that has data in the default directory goes on there.</summary>
     /// <returns>Why the member must not begin without data; null if it may.</returns>
     public static string? FindMissedData(ServerOptions options) =>
-        options.MisspeltDataDir is { } typed && !options.Explicit.Contains("data-dir") && !Directory.Exists(options.DataDir)
+        options.MisspeltDataDir is { } typed && !options.Explicit.Contains("data-dir") && !Directory.Exists(options.Member.DataDirectory)
             ? OptionRules.Refusal(
-                $"{typed} is not a setting, so the member would begin without data in {options.DataDir}; "
+                $"{typed} is not a setting, so the member would begin without data in {options.Member.DataDirectory}; "
                 + "write data-dir in a config file, or ETCD_DATA_DIR")
             : null;
 

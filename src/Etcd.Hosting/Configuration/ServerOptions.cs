@@ -17,7 +17,7 @@ namespace Etcd.Hosting.Configuration;
 /// <summary>How an etcd process is set up: what its flags and variables say. Defaults are etcd 3.7's.</summary>
 /// <remarks>Each room that a server is made of has its own options, and they are all in here: <see cref="Member"/>, <see cref="Api"/>,
 /// <see cref="Grpc"/>, <see cref="Peer"/>, <see cref="ClientTls"/>, <see cref="PeerTls"/>. A new flag is one property where its value is used, and
-/// one row in a <c>…Flags.cs</c> that sets it. The public properties that pass a value on are for programs that are written against them.</remarks>
+/// one row in a <c>…Flags.cs</c> that sets it. A property here converts its value, sets several, or is read by this project.</remarks>
 internal sealed class ServerOptions
 {
     public ServerOptions()
@@ -27,57 +27,35 @@ internal sealed class ServerOptions
     }
 
     /// <summary>The settings that the member itself reads.</summary>
-    internal MemberOptions Member { get; } = new();
+    public MemberOptions Member { get; } = new();
 
     /// <summary>The settings of the client API.</summary>
-    internal ApiOptions Api { get; } = new();
+    public ApiOptions Api { get; } = new();
 
     /// <summary>The settings of the page under <c>/console/</c>.</summary>
-    internal ConsoleOptions Console { get; } = new();
+    public ConsoleOptions Console { get; } = new();
 
     /// <summary>The settings of the listeners for clients.</summary>
-    internal GrpcServerOptions Grpc { get; } = new() { SlowCall = TimeSpan.FromMilliseconds(300) };
+    public GrpcServerOptions Grpc { get; } = new() { SlowCall = TimeSpan.FromMilliseconds(300) };
 
     /// <summary>The settings of connections between members.</summary>
-    internal PeerOptions Peer { get; } = new();
+    public PeerOptions Peer { get; } = new();
 
     /// <summary>The settings of <c>--statefulset</c>.</summary>
-    internal PodSettings Pod { get; } = new();
+    public PodSettings Pod { get; } = new();
 
     /// <inheritdoc cref="Server.Lifecycle.MemberRunner.BeforeJob"/>
-    internal Action<string>? BeforeJob { get; set; }
+    public Action<string>? BeforeJob { get; set; }
 
     /// <summary>Where the settings came from; empty: flags and variables.</summary>
     public string ConfigFile { get; set; } = "";
 
     // Member
-    public string Name { get => Member.Name; set => Member.Name = value; }
-
-    /// <summary>Applied entries between two snapshots on disk.</summary>
-    public ulong SnapshotCount { get => Member.SnapshotCount; set => Member.SnapshotCount = value; }
-
-    /// <summary>Entries older than the snapshot that stay in memory, for slow followers.</summary>
-    public ulong SnapshotCatchUpEntries { get => Member.SnapshotCatchUpEntries; set => Member.SnapshotCatchUpEntries = value; }
-
-    public TimeSpan HeartbeatInterval { get => Member.HeartbeatInterval; set => Member.HeartbeatInterval = value; }
-
     public TimeSpan ElectionTimeout
     {
         get => Member.ElectionTimeout;
         set => (Member.ElectionTimeout, Api.ElectionTimeout, Peer.DialTimeout) = (value, value, TimeSpan.FromSeconds(1) + value);
     }
-
-    public bool InitialElectionTickAdvance { get => Member.InitialElectionTickAdvance; set => Member.InitialElectionTickAdvance = value; }
-
-    public bool PreVote { get => Member.PreVote; set => Member.PreVote = value; }
-
-    /// <summary>Bytes; 0 means 2 GiB, negative means no limit.</summary>
-    public long QuotaBackendBytes { get => Member.Backend.QuotaBackendBytes; set => Member.Backend.QuotaBackendBytes = value; }
-
-    public TimeSpan BackendBatchInterval { get => Member.Backend.BatchInterval; set => Member.Backend.BatchInterval = value; }
-
-    /// <summary>Operations; 0 means 10 000.</summary>
-    public int BackendBatchLimit { get => Member.Backend.BatchLimit; set => Member.Backend.BatchLimit = value; }
 
     public int MaxRequestBytes
     {
@@ -86,42 +64,10 @@ internal sealed class ServerOptions
             (value, value, value, value + GrpcServerOptions.MessageSlackBytes);
     }
 
-    public bool UnsafeNoFsync { get => Member.UnsafeNoFsync; set => Member.UnsafeNoFsync = value; }
-
-    /// <summary>Empty: <c>name=initial-advertise-peer-urls</c>.</summary>
-    public string InitialCluster { get => Member.InitialCluster; set => Member.InitialCluster = value; }
-
-    public string InitialClusterToken { get => Member.InitialClusterToken; set => Member.InitialClusterToken = value; }
-
-    public bool StrictReconfigCheck { get => Member.StrictReconfigCheck; set => Member.StrictReconfigCheck = value; }
-
-    public int MaxLearners { get => Member.MaxLearners; set => Member.MaxLearners = value; }
-
-    public bool ForceNewCluster { get => Member.ForceNewCluster; set => Member.ForceNewCluster = value; }
-
-    public bool InitialCorruptCheck { get => Member.InitialCorruptCheck; set => Member.InitialCorruptCheck = value; }
-
-    /// <summary>Keep the cluster version that an older etcd recorded, so that it can take the data directory back.</summary>
-    public bool HoldClusterVersion { get => Member.HoldClusterVersion; set => Member.HoldClusterVersion = value; }
-
-    public int CompactionBatchLimit { get => Member.CompactionBatchLimit; set => Member.CompactionBatchLimit = value; }
-
-    public TimeSpan CompactionSleepInterval { get => Member.CompactionSleepInterval; set => Member.CompactionSleepInterval = value; }
-
     public TimeSpan WarningApplyDuration { get => Member.WarningApplyDuration; set => Member.WarningApplyDuration = Api.SlowRead = value; }
 
-    public string AuthToken { get => Member.AuthToken; set => Member.AuthToken = value; }
-
-    public int BcryptCost { get => Member.BcryptCost; set => Member.BcryptCost = value; }
-
-    /// <summary>Empty: <c>${name}.etcd</c>.</summary>
-    public string DataDir { get => Member.DataDirectory; set => Member.DataDirectory = value; }
-
     /// <summary>An unknown key or variable that looks like the data directory's.</summary>
-    internal string? MisspeltDataDir { get; set; }
-
-    /// <summary>Empty: <c>member/wal</c> in the data directory.</summary>
-    public string WalDir { get => Member.WalDirectory; set => Member.WalDirectory = value; }
+    public string? MisspeltDataDir { get; set; }
 
     public IReadOnlyList<Uri> ListenPeerUrls { get; set; } = [new Uri("http://localhost:2380")];
 
@@ -131,21 +77,6 @@ internal sealed class ServerOptions
 
     public IReadOnlyList<Uri> ListenMetricsUrls { get; set; } = [];
 
-    /// <summary>Files kept by the purge; 0 keeps all.</summary>
-    public int MaxSnapshots { get => Member.MaxSnapshotFiles; set => Member.MaxSnapshotFiles = value; }
-
-    public int MaxWals { get => Member.MaxWalFiles; set => Member.MaxWalFiles = value; }
-
-    public int MaxTxnOps { get => Api.MaxTxnOps; set => Api.MaxTxnOps = value; }
-
-    public uint MaxConcurrentStreams { get => Grpc.MaxConcurrentStreams; set => Grpc.MaxConcurrentStreams = value; }
-
-    public TimeSpan GrpcKeepAliveMinTime { get => Grpc.KeepAliveMinTime; set => Grpc.KeepAliveMinTime = value; }
-
-    public TimeSpan GrpcKeepAliveInterval { get => Grpc.KeepAliveInterval; set => Grpc.KeepAliveInterval = value; }
-
-    public TimeSpan GrpcKeepAliveTimeout { get => Grpc.KeepAliveTimeout; set => Grpc.KeepAliveTimeout = value; }
-
     /// <summary>Let other processes listen on the same addresses.</summary>
     public bool SocketReusePort { get; set; }
 
@@ -154,7 +85,7 @@ internal sealed class ServerOptions
 
     /// <summary>The process runs nothing else, so the server may plan with its whole heap and cap it.
     /// False inside another program.</summary>
-    internal bool OwnsProcess { get; set; }
+    public bool OwnsProcess { get; set; }
 
     /// <summary><c>file:PATH</c>, <c>vault:MOUNT/KEY</c> or <c>pkcs11:URI</c>, several with commas; empty leaves the data plain.</summary>
     public string EncryptionKey { get; set; } = "";
@@ -169,23 +100,23 @@ internal sealed class ServerOptions
     public string ArchiveUrl { get; set; } = "";
 
     /// <summary>The folder with the cluster's CAs; empty if the operator supplies the certificates.</summary>
-    internal string CaDir { get; set; } = "";
+    public string CaDir { get; set; } = "";
 
     /// <summary>The folder that <c>etcd adopt</c> has made; its files take the place of those that the TLS flags name.</summary>
-    internal string ManagedDir { get; set; } = "";
+    public string ManagedDir { get; set; } = "";
 
     /// <summary>Further names for the certificates that are issued with <see cref="CaDir"/>.</summary>
-    internal IReadOnlyList<string> OtherNames { get; set; } = [];
+    public IReadOnlyList<string> OtherNames { get; set; } = [];
 
     /// <summary>The names under which the operator offers this server to clients.</summary>
-    internal IReadOnlyCollection<string> OwnHostNames =>
+    public IReadOnlyCollection<string> OwnHostNames =>
         [.. AdvertiseClientUrls.Concat(ListenClientUrls).Select(static url => url.IdnHost), .. OtherNames];
 
     /// <summary>Of the certificates that are issued with <see cref="CaDir"/>.</summary>
-    internal TimeSpan CertificateLifetime { get; set; } = Enrollment.Authority.CertificateIssuer.DefaultLifetime;
+    public TimeSpan CertificateLifetime { get; set; } = Enrollment.Authority.CertificateIssuer.DefaultLifetime;
 
     /// <summary>Rules for what the audit log records; empty for all changes and rejections.</summary>
-    internal string AuditPolicyFile { get; set; } = "";
+    public string AuditPolicyFile { get; set; } = "";
 
     /// <summary>Keep the process's memory in RAM.</summary>
     public bool MemoryLock { get; set; }
@@ -209,13 +140,6 @@ internal sealed class ServerOptions
     /// <summary><c>new</c> or <c>existing</c>.</summary>
     public string InitialClusterState { get => Member.JoinExisting ? "existing" : "new"; set => Member.JoinExisting = value == "existing"; }
 
-    public TimeSpan RaftReadTimeout { get => Peer.ReadTimeout; set => Peer.ReadTimeout = value; }
-
-    public TimeSpan RaftWriteTimeout { get => Peer.WriteTimeout; set => Peer.WriteTimeout = value; }
-
-    /// <summary>Zero is off.</summary>
-    public TimeSpan CorruptCheckTime { get => Member.CorruptCheckInterval; set => Member.CorruptCheckInterval = value; }
-
     public bool CompactHashCheck
     {
         get;
@@ -234,10 +158,6 @@ internal sealed class ServerOptions
     public DiscoverySettings Discovery { get; } = new();
 
     // The v2 API
-    public bool EnableV2 { get => Api.EnableV2; set => Api.EnableV2 = value; }
-
-    public bool EnableGrpcGateway { get => Api.EnableGateway; set => Api.EnableGateway = value; }
-
     /// <summary>A phase after <c>not-yet</c> switches the v2 API off, unless <c>--enable-v2</c> says otherwise.</summary>
     public string V2Deprecation { get; set; } = "not-yet";
 
@@ -264,8 +184,6 @@ internal sealed class ServerOptions
             ReadRetention();
         }
     } = "0";
-
-    public TimeSpan WatchProgressNotifyInterval { get => Api.WatchProgressInterval; set => Api.WatchProgressInterval = value; }
 
     // Security
     /// <summary>For clients and for the metrics listeners.</summary>
@@ -304,19 +222,16 @@ internal sealed class ServerOptions
 
     public string Metrics { get; set; } = "basic";
 
-    internal TracingSettings Tracing { get; } = new();
-
-    /// <summary>Calls that take longer are logged.</summary>
-    public TimeSpan WarningUnaryRequestDuration { get => Grpc.SlowCall; set => Grpc.SlowCall = value; }
+    public TracingSettings Tracing { get; } = new();
 
     /// <summary>What flags, variables or the config file set, by flag name: some defaults depend on it.</summary>
     public ISet<string> Explicit { get; } = new HashSet<string>(StringComparer.Ordinal);
 
     /// <summary>The same with their values, by the flags' present names.</summary>
-    internal Dictionary<string, string> Given { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, string> Given { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Of the config file, for the bucket and for Vault.</summary>
-    internal IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
 
     /// <summary>File with the passwords of encrypted private keys, one on each line: for TLS, tokens and the audit log.</summary>
     public string KeyPasswordFile
@@ -326,10 +241,10 @@ internal sealed class ServerOptions
     }
 
     /// <summary>Null if it is not set. Only false unseals, so that a lost setting does not put the keys on the disk.</summary>
-    internal bool? SealsKeys { get; set; }
+    public bool? SealsKeys { get; set; }
 
     /// <summary>Shared by every reader of a private key.</summary>
-    internal KeyProtection KeyProtection
+    public KeyProtection KeyProtection
     {
         get => Member.KeyProtection;
         set => Member.KeyProtection = Member.Audit.KeyProtection = Discovery.KeyProtection =
@@ -337,22 +252,22 @@ internal sealed class ServerOptions
     }
 
     /// <summary>Flags with which <c>etcdctl</c> reaches this server.</summary>
-    internal string ClientToolFlags
+    public string ClientToolFlags
     {
         get
         {
             // A managed cluster's server certificate stands for no user.
             if (CaDir.Length > 0 && new ClusterLayout(Path.Combine(CaDir, "..")) is var layout && File.Exists(layout.Client.Key))
                 return ShellLine.Of($"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}");
-            string trust = ClientTls.TrustedCaFile.Length > 0
-                ? ShellLine.Of($"--cacert={ClientTls.TrustedCaFile}")
+            string trust = ClientTls.Settings.TrustedCaFile.Length > 0
+                ? ShellLine.Of($"--cacert={ClientTls.Settings.TrustedCaFile}")
                 : "--insecure-skip-tls-verify";
             // A pipe or a credential of systemd ends with this process.
             string passwords = KeyPasswordFile.Length == 0 ? ""
                 : FileStatus.Read(KeyPasswordFile) is { IsStream: false } ? ShellLine.Of($" --key-password-file={KeyPasswordFile}")
                 : " --key-password-file=PASSWORD-FILE";
-            return ClientTls.ClientCertAuth
-                ? ShellLine.Of($"{trust:ready} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}{passwords:ready}")
+            return ClientTls.Settings.ClientCertAuth
+                ? ShellLine.Of($"{trust:ready} --cert={ClientTls.Settings.CertFile} --key={ClientTls.Settings.KeyFile}{passwords:ready}")
                 : trust;
         }
     }

@@ -61,7 +61,7 @@ internal static class SharedSettings
         // An adopted cluster has Go's defaults, which those of `etcd init` must not replace.
         shared.Flags.TryAdd("auto-compaction-retention", "0");
         // Unset, it is closed while only v3 has authentication, and "true" would open it.
-        shared.Flags.TryAdd("enable-v2", options.EnableV2 ? "" : "false");
+        shared.Flags.TryAdd("enable-v2", options.Api.EnableV2 ? "" : "false");
         if (options.EncryptionKey.Length > 0)
             shared.Flags[Key] = KeySources.OfProcess.WithoutRecoveryKeys(options.EncryptionKey);
         foreach (string flag in FileFlags)

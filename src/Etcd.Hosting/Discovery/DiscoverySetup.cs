@@ -25,7 +25,7 @@ internal static class DiscoverySetup
             return (member, null);
         if (Preflight.HasBegun(RealFileSystem.Instance, member))
         {
-            log.For("discovery").Info("discovery is ignored: the member knows its cluster", ("data-dir", options.DataDir));
+            log.For("discovery").Info("discovery is ignored: the member knows its cluster", ("data-dir", options.Member.DataDirectory));
             return (member, null);
         }
         if (flags.SrvDomain.Length > 0)
@@ -40,7 +40,7 @@ internal static class DiscoverySetup
         MemberOptions alone = member with
         {
             // The others come from the registry. Ids are made with the token that all of them have.
-            InitialCluster = string.Join(',', member.PeerUrls.Select(url => $"{options.Name}={url}")),
+            InitialCluster = string.Join(',', member.PeerUrls.Select(url => $"{options.Member.Name}={url}")),
             InitialClusterToken = flags.Url.Length > 0 ? flags.Url : flags.Token,
             ClusterDiscovery = new RegistryDiscovery(registry, TimeProvider.System, log.For("discovery")),
         };
@@ -55,7 +55,7 @@ internal static class DiscoverySetup
         if (options.Discovery.SrvDomain.Length > 0)
             return await FindByDnsAsync(options, isMember: false, log, cancellationToken);
         if (options.Discovery.Ways == 0)
-            return options.InitialCluster;
+            return options.Member.InitialCluster;
         using IRegistry registry = Open(options.Discovery, log);
         return await new RegistryDiscovery(registry, TimeProvider.System, log.For("discovery")).ReadClusterAsync(cancellationToken);
     }

@@ -29,10 +29,10 @@ internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnly
         }
         foreach (string member in secure.Concat(clear))
             log.Info("got bootstrap from DNS for etcd-server", ("node", member));
-        if (isMember && !secure.Concat(clear).Any(member => member.StartsWith(options.Name + "=", StringComparison.Ordinal)))
+        if (isMember && !secure.Concat(clear).Any(member => member.StartsWith(options.Member.Name + "=", StringComparison.Ordinal)))
         {
             throw new BootException(
-                $"error setting up initial cluster: cannot find local etcd member \"{options.Name}\" in SRV records",
+                $"error setting up initial cluster: cannot find local etcd member \"{options.Member.Name}\" in SRV records",
                 $"--initial-advertise-peer-urls ({string.Join(',', options.InitialAdvertisePeerUrls.Select(EndpointUrls.Print))}) must lead to the address and port of one of the records");
         }
         return string.Join(',', secure.Concat(clear));
@@ -55,7 +55,7 @@ internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnly
                 }
                 bool isOwn = own.TryGetValue(address, out Uri? advertised);
                 string url = $"{scheme}://{record.Target}:{record.Port}";
-                string memberName = isOwn ? options.Name : number++.ToString();
+                string memberName = isOwn ? options.Member.Name : number++.ToString();
                 if (isOwn && advertised!.Scheme != scheme)
                     problem = $"bootstrap at {url} from DNS for {service} has scheme mismatch with expected peer {EndpointUrls.Print(advertised)}";
                 else

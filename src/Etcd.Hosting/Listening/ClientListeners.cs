@@ -16,7 +16,7 @@ internal static class ClientListeners
     {
         // With HTTP on listeners of its own, the others serve only gRPC, so that requests of one kind cannot starve the other.
         bool isSplit = options.ListenClientHttpUrls.Count > 0;
-        bool namesUsers = options.ClientTls.ClientCertAuth;
+        bool namesUsers = options.ClientTls.Settings.ClientCertAuth;
         ListenerRole clients = isSplit ? ListenerRole.GrpcOnly : api.Http.ForClients(servesGrpc: true);
         Add(options.ListenClientUrls, clients with { CertificateNamesUser = namesUsers, Ready = api.Ready }, ListenerKind.Client);
         Add(options.ListenClientHttpUrls, api.Http.ForClients(servesGrpc: false) with { CertificateNamesUser = namesUsers }, ListenerKind.Client);

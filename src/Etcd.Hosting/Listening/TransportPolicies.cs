@@ -56,7 +56,7 @@ internal sealed class TransportPolicies : IDisposable
             return TlsPolicy.Load(settings, log, clock);
         }
 
-        string PairFolder(string side) => Path.Combine(options.DataDir, "fixtures", side);
+        string PairFolder(string side) => Path.Combine(options.Member.DataDirectory, "fixtures", side);
     }
 
     /// <summary>Reads the files that the flags name as a start would, and changes nothing.</summary>
@@ -116,7 +116,7 @@ internal sealed class TransportPolicies : IDisposable
 
     /// <summary>Whether the settings alone show that there are other members.</summary>
     public static bool NamesPeers(ServerOptions options) => options.Member.JoinExisting
-        || options.InitialCluster.Split(',').Select(static one => one.Split('=')[0]).Distinct(StringComparer.Ordinal).Skip(1).Any();
+        || options.Member.InitialCluster.Split(',').Select(static one => one.Split('=')[0]).Distinct(StringComparer.Ordinal).Skip(1).Any();
 
     /// <summary>Why the peer certificate covers none of the advertised peer URLs; null if it covers one, or need not.</summary>
     public static string? FindWrongPeerName(ServerOptions options, TlsPolicy peer)
@@ -153,7 +153,7 @@ internal sealed class TransportPolicies : IDisposable
     /// <summary>Compat: members that were found by DNS prove the domain, not their host, unless they have a CA of their own.</summary>
     private static TlsSettings PeerSettings(ServerOptions options) => options.PeerTls.Settings with
     {
-        ServerName = options.PeerTls.TrustedCaFile.Length == 0 ? options.Discovery.SrvDomain : "",
+        ServerName = options.PeerTls.Settings.TrustedCaFile.Length == 0 ? options.Discovery.SrvDomain : "",
         UnknownAuthorityFix = options.CaDir.Length == 0 ? null
             : "if that is a member, one of the two has missed a rotation of the CAs; etcdctl doctor says which one to replace",
     };

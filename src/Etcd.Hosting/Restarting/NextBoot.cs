@@ -29,14 +29,16 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     {
         IEnumerable<string?> all =
         [
-            options.ConfigFile, options.DataDir, options.WalDir, options.CaDir, options.KeyPasswordFile, options.LimitsFile,
+            options.ConfigFile, options.Member.DataDirectory, options.Member.WalDirectory, options.CaDir, options.KeyPasswordFile,
+            options.LimitsFile,
             .. options.LogOutputs.Where(LogSetup.IsFile).Where(static file => !FileStatus.IsStreamAt(file)).Select(Path.GetDirectoryName),
             options.AuditPolicyFile, options.Member.Audit.SigningKeyFile, .. MemberFiles.TokenKeys(options),
             .. MemberFiles.KeySourceFiles(options)
                 .Where(path => !options.EncryptionKey.Contains($"token-file={path}", StringComparison.Ordinal)),
             .. MemberFiles.PathsIn(options.EncryptionRecoveryKey, "file:"), .. OutsideService.Vault.Paths.Select(variable),
             .. ((TransportSecurity[])[options.ClientTls, options.PeerTls]).SelectMany(static tls =>
-                (string[])[tls.CertFile, tls.KeyFile, tls.ClientCertFile, tls.ClientKeyFile, tls.TrustedCaFile, tls.CrlFile]),
+                (string[])[tls.Settings.CertFile, tls.Settings.KeyFile, tls.Settings.ClientCertFile, tls.Settings.ClientKeyFile,
+                    tls.Settings.TrustedCaFile, tls.Settings.CrlFile]),
         ];
         return all.OfType<string>().Where(static path => path.Length > 0 && SystemdCredential.NameIn(path) is null);
     }

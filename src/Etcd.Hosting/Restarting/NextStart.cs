@@ -83,7 +83,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
                 Fix = "correct its data directory, or put the data back; a lone member is restored with `etcdutl restore`",
             };
         }
-        else if (!hasBegun && next.Given.ContainsKey(MemberSettings.InitialCluster) && next.InitialCluster.Length > 0
+        else if (!hasBegun && next.Given.ContainsKey(MemberSettings.InitialCluster) && next.Member.InitialCluster.Length > 0
             && next.Given.GetValueOrDefault("proxy", "off") == "off")
         {
             Preflight.CheckInitialCluster(next.Member);
@@ -93,7 +93,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
     /// <returns>The record of a managed member that has served, unless a restore has given it a database to begin with.</returns>
     private MemberRecord? FindFormerMember() =>
         next.CaDir.Length > 0 && !next.Pod.IsOn && !File.Exists(next.Member.DatabasePath)
-        && MemberRecord.Read(MemberRecord.PathBeside(next.PeerTls.CertFile), ManagedFiles.Real) is { Stage: MemberStage.Running } record
+        && MemberRecord.Read(MemberRecord.PathBeside(next.PeerTls.Settings.CertFile), ManagedFiles.Real)
+            is { Stage: MemberStage.Running } record
             ? record
             : null;
 
@@ -241,7 +242,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         }
         // The running member has read a pipe, and cannot read it again.
         if (present is null || !MemberFiles.TokenKeys(next).Any(FileStatus.IsStreamAt))
-            TokenSetting.Check(next.AuthToken, next.KeyProtection, log);
+            TokenSetting.Check(next.Member.AuthToken, next.KeyProtection, log);
         DiscoverySetup.CheckFiles(next);
         // The other members keep their open connections, so they would notice only after a restart. Only the member knows for sure.
         bool hasPeers =
@@ -253,7 +254,8 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
                 "could not be reached after its next start: its peer certificate does not cover its peer URL")
             {
                 Cause = wrongPeerName,
-                Fix = $"replace {next.PeerTls.CertFile} and its key with a pair for {next.InitialAdvertisePeerUrls[0].DnsSafeHost}",
+                Fix = $"replace {next.PeerTls.Settings.CertFile} and its key "
+                    + $"with a pair for {next.InitialAdvertisePeerUrls[0].DnsSafeHost}",
             };
         }
     }

@@ -124,7 +124,8 @@ internal sealed class NextStartMonitor(PresentStart present)
     /// <summary>A new process, such as that of <c>etcd check</c>, misses a library when it loads it. This one has to look.</summary>
     private IEnumerable<HealthProblem> CheckLibraries(ServerOptions next, UnitFiles? unit)
     {
-        bool needsOpenSsl = next.EncryptionKey.Length > 0 || next.ClientTls.CertFile.Length > 0 || next.PeerTls.CertFile.Length > 0;
+        bool needsOpenSsl =
+            next.EncryptionKey.Length > 0 || next.ClientTls.Settings.CertFile.Length > 0 || next.PeerTls.Settings.CertFile.Length > 0;
         if (needsOpenSsl && _hadOpenSsl && !s_openSsl.Any(SharedLibraries.IsInstalled))
             throw new BootException($"{s_openSsl[0]} has been removed", "install OpenSSL 3 again, which is libssl3 or openssl-libs");
         if (_hadTpmLibraries && CredentialTool.FindMissingTpmLibrary() is { } library && unit?.Credentials.Any(NeedsTpm) == true)

@@ -40,7 +40,7 @@ internal sealed class DiskSecrets(ServerOptions options)
 
     public DiskFacts Describe(TlsSettings[] sides)
     {
-        AddFiles(Kind.RootKey, MemberFiles.ManagedKeys(options).Concat(MemberFiles.PathsIn(options.AuthToken, "priv-key=")));
+        AddFiles(Kind.RootKey, MemberFiles.ManagedKeys(options).Concat(MemberFiles.PathsIn(options.Member.AuthToken, "priv-key=")));
         // An adopted member's flags still name its earlier files.
         string[] tlsKeys =
         [
@@ -209,7 +209,8 @@ internal sealed class DiskSecrets(ServerOptions options)
 
     /// <summary>The audit log with its older parts, and revocation lists, are known to hold no secret.</summary>
     private bool IsOwnFile(string path) =>
-        new[] { options.Member.AuditDirectory, options.Member.Audit.Path, options.ClientTls.CrlFile, options.PeerTls.CrlFile }
+        new[] { options.Member.AuditDirectory, options.Member.Audit.Path }
+            .Concat([options.ClientTls.Settings.CrlFile, options.PeerTls.Settings.CrlFile])
             .Any(own => own.Length > 0 && path.StartsWith(Path.ChangeExtension(Path.GetFullPath(own), null), StringComparison.Ordinal));
 
     private void Add(Kind kind, string place)

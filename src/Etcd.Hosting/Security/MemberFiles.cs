@@ -25,8 +25,8 @@ internal static class MemberFiles
         ];
         return
         [
-            .. Of(Kind.DataDirectory, [options.DataDir, options.WalDir]),
-            .. Of(Kind.DataFile, FilesIn(options.Member.MemberDirectory).Concat(FilesIn(options.WalDir)))
+            .. Of(Kind.DataDirectory, [options.Member.DataDirectory, options.Member.WalDirectory]),
+            .. Of(Kind.DataFile, FilesIn(options.Member.MemberDirectory).Concat(FilesIn(options.Member.WalDirectory)))
                 .DistinctBy(static file => (file.Mode, file.Owner, file.Group)),
             .. pki,
             .. Of(Kind.PkiDirectory, pki.Select(static file => Path.GetDirectoryName(file.Path)!)),
@@ -39,7 +39,7 @@ internal static class MemberFiles
 
     /// <summary>The files of <c>--auth-token</c>.</summary>
     public static IEnumerable<string> TokenKeys(ServerOptions options) =>
-        PathsIn(options.AuthToken, "priv-key=").Concat(PathsIn(options.AuthToken, "pub-key="));
+        PathsIn(options.Member.AuthToken, "priv-key=").Concat(PathsIn(options.Member.AuthToken, "pub-key="));
 
     /// <summary>The files of the encryption key, and what opens a key in Vault or in a token.</summary>
     public static IEnumerable<string> KeySourceFiles(ServerOptions options) =>
@@ -60,7 +60,7 @@ internal static class MemberFiles
 
     private static IEnumerable<string> OtherSecrets(ServerOptions options) =>
     [
-        .. PathsIn(options.AuthToken, "priv-key="),
+        .. PathsIn(options.Member.AuthToken, "priv-key="),
         options.KeyPasswordFile,
         .. KeySourceFiles(options),
         options.Member.Audit.Path.Length > 0 ? AuditLog.SigningKeyPath(options.Member.Audit, options.Member.AuditDirectory) : "",

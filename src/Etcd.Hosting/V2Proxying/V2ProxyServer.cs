@@ -61,7 +61,7 @@ internal sealed class V2ProxyServer : IRunningServer
     {
         _log.Info("v2 proxy: this proxy supports v2 API only!");
         ListenSockets sockets = Own(ReservedListeners.Take(isShared: false, ("--listen-client-urls", options.ListenClientUrls)));
-        string folder = Path.Combine(options.DataDir, "proxy");
+        string folder = Path.Combine(options.Member.DataDirectory, "proxy");
         TransportPolicies policies = Own(TransportPolicies.Load(options, _log, TimeProvider.System, clientPairFolder: Path.Combine(folder, "clientCerts")));
         var registry = new MetricRegistry();
         ProcessMetrics.Register(registry);
@@ -69,7 +69,7 @@ internal sealed class V2ProxyServer : IRunningServer
         _parts.Add(peers);
         var state = new ProxyStateFile(RealFileSystem.Instance, folder);
         var cluster = new ClusterMap(await FindPeersAsync(options, state, cancellationToken), peers.Links, state, _log);
-        RealFileSystem.Instance.CreateDirectory(options.DataDir);
+        RealFileSystem.Instance.CreateDirectory(options.Member.DataDirectory);
         RealFileSystem.Instance.CreateDirectory(folder);
 
         TlsPolicy towardsMembers = Own(TransportPolicies.LoadOne(V2ProxyTls.TowardsMembers(options), _log));

@@ -15,15 +15,17 @@ internal static class V2ProxyTls
     public static TlsSettings TowardsMembers(ServerOptions options)
     {
         TransportSecurity client = options.ClientTls, peer = options.PeerTls;
-        TransportSecurity shown = client.CertFile.Length > 0 && (peer.CertFile.Length == 0 || MayBeClient(client.CertFile)) ? client : peer;
-        bool hasDialPair = shown.ClientCertFile.Length > 0;
+        bool showsClient =
+            client.Settings.CertFile.Length > 0 && (peer.Settings.CertFile.Length == 0 || MayBeClient(client.Settings.CertFile));
+        TransportSecurity shown = showsClient ? client : peer;
+        bool hasDialPair = shown.Settings.ClientCertFile.Length > 0;
         return new TlsSettings
         {
             Side = shown.Settings.Side,
-            ClientCertFile = hasDialPair ? shown.ClientCertFile : shown.CertFile,
-            ClientKeyFile = hasDialPair ? shown.ClientKeyFile : shown.KeyFile,
+            ClientCertFile = hasDialPair ? shown.Settings.ClientCertFile : shown.Settings.CertFile,
+            ClientKeyFile = hasDialPair ? shown.Settings.ClientKeyFile : shown.Settings.KeyFile,
             KeyProtection = options.KeyProtection,
-            TrustedCaFile = client.TrustedCaFile.Length > 0 ? client.TrustedCaFile : peer.TrustedCaFile,
+            TrustedCaFile = client.Settings.TrustedCaFile.Length > 0 ? client.Settings.TrustedCaFile : peer.Settings.TrustedCaFile,
             CipherSuites = options.CipherSuites,
             MinVersion = options.TlsMinVersion,
             MaxVersion = options.TlsMaxVersion,

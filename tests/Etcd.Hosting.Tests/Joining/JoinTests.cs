@@ -34,7 +34,7 @@ public sealed class JoinTests
         await Wait.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => member.Name.Length > 0));
         Assert.Equal(
             [("a", false), ("b", true), ("c", true)], (await cluster.MembersAsync()).Select(static one => (one.Name, one.IsLearner)));
-        Assert.Equal((TimeSpan.FromHours(48), 4), (cluster.OptionsOf("c").CertificateLifetime, cluster.OptionsOf("c").MaxLearners));
+        Assert.Equal((TimeSpan.FromHours(48), 4), (cluster.OptionsOf("c").CertificateLifetime, cluster.OptionsOf("c").Member.MaxLearners));
         Assert.NotEqual(
             File.ReadAllText(cluster.PathOf("a", "client/client-key.pem")), File.ReadAllText(cluster.PathOf("b", "client/client-key.pem")));
         await cluster.StopAsync("a");
@@ -384,7 +384,7 @@ public sealed class JoinTests
     [Fact]
     public async Task Learners_BeyondTheLimit_AreRejectedWithTheCommandThatMakesRoom()
     {
-        await using var cluster = new ManagedCluster { Adjust = static options => options.MaxLearners = 1 };
+        await using var cluster = new ManagedCluster { Adjust = static options => options.Member.MaxLearners = 1 };
         await cluster.InitAsync("a");
         await cluster.StartAsync("a");
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));

@@ -78,7 +78,7 @@ internal sealed class ManagedCluster : IAsyncDisposable
     public async Task StartAsync(string folder, CancellationToken? cancellation = null)
     {
         ServerOptions options = OptionsOf(folder);
-        (options.UnsafeNoFsync, options.Member.WalSegmentBytes) = (true, 1 << 20);
+        (options.Member.UnsafeNoFsync, options.Member.WalSegmentBytes) = (true, 1 << 20);
         Adjust(options);
         _running[folder] = await ServerStart.RunAsync(options, _log.Log, cancellation ?? Cancellation);
     }

@@ -62,8 +62,9 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         if (_options.CaDir.Length > 0)
         {
             if (Seals && _options.SealsKeys != true)
-                throw new BootException($"{_options.Name} is managed already", $"add seal-keys to {member.SettingsPath}, and restart it");
-            output.WriteLine($"By its settings {_options.Name} is managed. Restart it if you have not done so since.");
+                throw new BootException(
+                    $"{_options.Member.Name} is managed already", $"add seal-keys to {member.SettingsPath}, and restart it");
+            output.WriteLine($"By its settings {_options.Member.Name} is managed. Restart it if you have not done so since.");
             member.Report(run, isChanged: false, isManaged: true);
             return;
         }
@@ -74,7 +75,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         ExistingCluster cluster = await ExistingCluster.AskAsync(_options, run.Interrupted);
         var layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(run.Flags.IsChanged("dir")
             ? run.Flags.Text("dir")
-            : Path.Combine(Path.GetDirectoryName(_options.PeerTls.CertFile)!, $"managed-{_options.Name}")));
+            : Path.Combine(Path.GetDirectoryName(_options.PeerTls.Settings.CertFile)!, $"managed-{_options.Member.Name}")));
         if (layout.Root.StartsWith("/run/credentials/", StringComparison.Ordinal))
             throw new BootException("the peer certificate is a credential, whose folder is read-only", "add --dir /var/lib/etcd-managed");
         CheckFolder(layout, cluster.Self.Id);
@@ -82,7 +83,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         Dictionary<string, string> settings = NewSettings(layout, old.Server);
         _options.ManagedDir = layout.Root;
         if (CertificateFlags.Check(_options, []) is { } conflict)
-            throw new BootException($"{_options.Name} cannot be managed with its settings", conflict);
+            throw new BootException($"{_options.Member.Name} cannot be managed with its settings", conflict);
         member.Prepare(settings);
 
         output.WriteLine(Describe(authority, layout, settings));
@@ -105,23 +106,23 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
 
     private void CheckSettings()
     {
-        MemberPlan.CheckName(_options.Name);
+        MemberPlan.CheckName(_options.Member.Name);
         if (_options.KeyPasswordFile.Length > 0)
         {
             throw new BootException(
-                $"{_options.Name} has --key-password-file, and a managed member uses no passwords",
+                $"{_options.Member.Name} has --key-password-file, and a managed member uses no passwords",
                 "first decrypt the keys with `openssl pkey`, and remove the flag; --seal-keys encrypts those of a managed member");
         }
         foreach (TransportSecurity side in new[] { _options.ClientTls, _options.PeerTls })
         {
-            if (side.CertFile.Length == 0 || side.TrustedCaFile.Length == 0)
+            if (side.Settings.CertFile.Length == 0 || side.Settings.TrustedCaFile.Length == 0)
             {
                 throw new BootException(
                     $"{member.SettingsPath} lacks {side.Settings.Flag("cert-file")} or {side.Settings.Flag("trusted-ca-file")}, "
                         + "and a managed member takes only callers with certificates",
                     "turn on mutual TLS for clients and peers first; `etcdctl pki up` makes the files");
             }
-            if (side.AllowedCommonNames.Count + side.AllowedHostnames.Count > 0)
+            if (side.Settings.AllowedCommonNames.Count + side.Settings.AllowedHostnames.Count > 0)
             {
                 throw new BootException(
                     "a --*-cert-allowed-cn or --*-cert-allowed-hostname flag would reject the certificates of managed members and of root",
@@ -166,7 +167,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
             : $"\"{client.Subject}\" stays for clients, and \"{peer.Subject}\" for peers; the client port accepts both";
         string unit = member.DropIn is { } dropIn ? $"\n  unit          {dropIn} lets the service write that folder" : "";
         return $"""
-            Adopting {_options.Name} changes this:
+            Adopting {_options.Member.Name} changes this:
               CA            {cas}. Clients keep their files, and renew them as before
               folder        {layout.Root} gets a copy of each CA's key, the member's certificates, and one for root{unit}
               certificates  have the same keys and names, last {GoDuration.Format(_options.CertificateLifetime)}, and renew themselves

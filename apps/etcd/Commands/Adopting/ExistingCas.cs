@@ -26,10 +26,12 @@ internal static class ExistingCas
         X509Certificate2[] issuers = [.. sides.Select(IssuerOf)];
         foreach (TransportSecurity side in sides)
         {
-            if (Read(side.TrustedCaFile).FirstOrDefault(ca => !issuers.Any(issuer => CaReference.IsSameCa(issuer, ca))) is { } further)
+            if (Read(side.Settings.TrustedCaFile).FirstOrDefault(ca => !issuers.Any(issuer => CaReference.IsSameCa(issuer, ca)))
+                is { } further)
             {
                 throw new BootException(
-                    $"{side.TrustedCaFile} also trusts \"{further.Subject}\", and a managed member trusts only the CAs that issue for it",
+                    $"{side.Settings.TrustedCaFile} also trusts \"{further.Subject}\", "
+                        + "and a managed member trusts only the CAs that issue for it",
                     $"if no client or member has a certificate directly from that CA, remove it from the file. Otherwise {Unmanaged}");
             }
         }
@@ -40,9 +42,10 @@ internal static class ExistingCas
         }
         if (given.FirstOrDefault(static path => !Path.Exists(path)) is { } missing)
             throw new BootException($"--ca-key {missing} does not exist", "name the CA's key file, or the folder that has it");
-        string[] places = [.. given.Concat(sides.Select(static side => Path.GetDirectoryName(side.TrustedCaFile)!)).Distinct()];
+        string[] places = [.. given.Concat(sides.Select(static side => Path.GetDirectoryName(side.Settings.TrustedCaFile)!)).Distinct()];
         // After a rotation by `pki up`, clients may know only an earlier CA.
-        IEnumerable<X509Certificate2> links = Read(options.ClientTls.CertFile).Skip(1).Where(static link => !CompanyChain.IsRoot(link));
+        IEnumerable<X509Certificate2> links =
+            Read(options.ClientTls.Settings.CertFile).Skip(1).Where(static link => !CompanyChain.IsRoot(link));
         return new ClusterAuthority(new CaSet(WithKey(issuers[0], places), WithKey(issuers[1], places)))
         {
             Bridge = new Bridge(string.Concat(links.Select(ToPem)), Kept: null),
@@ -65,12 +68,12 @@ internal static class ExistingCas
 
     private static X509Certificate2 IssuerOf(TransportSecurity side)
     {
-        using X509Certificate2 own = Read(side.CertFile)[0];
+        using X509Certificate2 own = Read(side.Settings.CertFile)[0];
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        return Read(side.TrustedCaFile).OrderByDescending(static ca => ca.End())
+        return Read(side.Settings.TrustedCaFile).OrderByDescending(static ca => ca.End())
             .FirstOrDefault(ca => CertificateSignature.IsSignedBy(own, ca) && ca.IsValidAt(now))
             ?? throw new BootException(
-                $"{side.CertFile} is from \"{own.Issuer}\", which is not a valid CA in {side.TrustedCaFile}",
+                $"{side.Settings.CertFile} is from \"{own.Issuer}\", which is not a valid CA in {side.Settings.TrustedCaFile}",
                 $"if that is an intermediate CA that has issued for everybody, make it the file's only one. Otherwise {Unmanaged}");
     }
 

@@ -35,7 +35,7 @@ internal sealed record ExistingCluster(StoredMember Self, IReadOnlyList<StoredMe
         using var http = new HttpClient(handler) { Timeout = s_limit, MaxResponseContentBufferSize = InputLimit.Response.MaxBytes };
 
         string ownUrl = options.Member.PeerUrls[0];
-        StoredMember[] members = Parse(await GetAsync(options.Name, ownUrl, "/members") ?? "[]");
+        StoredMember[] members = Parse(await GetAsync(options.Member.Name, ownUrl, "/members") ?? "[]");
         StoredMember self = members.FirstOrDefault(member => member.PeerUrls.Intersect(options.Member.PeerUrls).Any())
             ?? throw new BootException($"the cluster has no member at {ownUrl}", "correct the peer URL with `etcdctl member update`");
         string?[] responses = await Task.WhenAll(members.Select(member => GetAsync(member.Name, member.PeerUrls[0], OwnRoute)));

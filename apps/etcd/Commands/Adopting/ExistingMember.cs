@@ -36,7 +36,8 @@ internal sealed class ExistingMember
             run.Note($"warning: {warning}");
         Options = parsed.Failure is null ? parsed.Options : throw new SettingsException($"{_launch.Origin}: {parsed.Failure}");
         foreach (TransportSecurity side in new[] { Options.ClientTls, Options.PeerTls })
-            (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));
+            (side.Settings.CertFile, side.Settings.KeyFile, side.Settings.TrustedCaFile) =
+                (PathOf(side.Settings.CertFile), PathOf(side.Settings.KeyFile), PathOf(side.Settings.TrustedCaFile));
         _file = configFile is not null ? new SettingsFile(configFile, isYaml: true)
             : run.Flags.IsChanged(LaunchFlags.EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
             : FindFileOf(_launch.Unit);
@@ -128,7 +129,7 @@ internal sealed class ExistingMember
     /// <param name="isManaged">What its settings say after the command.</param>
     /// <param name="next">What the operator must do for the change to take effect.</param>
     public void Report(CommandRun run, bool isChanged, bool isManaged, params string[] next) => run.Report(json => json
-        .Member("changed", isChanged).Member("name", Options.Name).Member("managed", isManaged).Member("settingsFile", SettingsPath)
+        .Member("changed", isChanged).Member("name", Options.Member.Name).Member("managed", isManaged).Member("settingsFile", SettingsPath)
         .Member("next", next));
 
     private string Restart => _launch.Unit is { Name: var name }

@@ -21,21 +21,22 @@ internal static class WayBack
         if (options.ManagedDir.Length == 0)
         {
             output.WriteLine(options.CaDir.Length == 0
-                ? $"By its settings {options.Name} is not adopted. Restart it if you have not done so since."
-                : $"{options.Name} is from etcd init or join, and has no earlier files. Go's etcd runs on its present ones, and does not "
-                    + $"renew them. Debian's unit reads only /etc/default/etcd: append {member.SettingsPath} to that.");
+                ? $"By its settings {options.Member.Name} is not adopted. Restart it if you have not done so since."
+                : $"{options.Member.Name} is from etcd init or join, and has no earlier files. Go's etcd runs on its present ones, "
+                    + $"and does not renew them. Debian's unit reads only /etc/default/etcd: append {member.SettingsPath} to that.");
             member.Report(run, isChanged: false, isManaged: options.CaDir.Length > 0);
             return;
         }
-        bool isSealed = KeyProtection.IsSealedFile(options.PeerTls.KeyFile);
+        bool isSealed = KeyProtection.IsSealedFile(options.PeerTls.Settings.KeyFile);
         if (isSealed || options.SealsKeys == true)
         {
             throw new BootException(
-                $"{options.Name} seals its keys, which only a managed member can read",
+                $"{options.Member.Name} seals its keys, which only a managed member can read",
                 $"set seal-keys to false in {member.SettingsPath}, restart the member, and repeat this command");
         }
         DateTimeOffset end = new[] { CheckSide(member, options.ClientTls, ""), CheckSide(member, options.PeerTls, "peer-") }.Min();
-        output.WriteLine($"{options.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
+        output.WriteLine(
+            $"{options.Member.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
         output.WriteLine("It accepts every certificate of its CA again, also those of removed members and clients.");
         if (!run.Flags.IsOn("yes"))
         {
@@ -58,10 +59,10 @@ internal static class WayBack
         string? problem;
         try
         {
-            using X509Certificate2 old = ExistingCas.Read(Named("cert-file"))[0], present = ExistingCas.Read(managed.CertFile)[0];
+            using X509Certificate2 old = ExistingCas.Read(Named("cert-file"))[0], present = ExistingCas.Read(managed.Settings.CertFile)[0];
             using var key = ExistingCas.ReadKey(Named("key-file"));
             X509Certificate2[] trusted = ExistingCas.Read(Named("trusted-ca-file"));
-            bool lacksCa = ExistingCas.Read(managed.TrustedCaFile)
+            bool lacksCa = ExistingCas.Read(managed.Settings.TrustedCaFile)
                 .Any(ca => CaNames.KindOf(ca) != CaKind.Adopted && !trusted.Any(known => CaReference.IsSameCa(known, ca)));
             problem = !old.IsValidAt(TimeProvider.System.GetUtcNow()) ? "its certificate has expired"
                 : !CaReference.ToIssuerOf(old).Fits(CaReference.ToIssuerOf(present)) || lacksCa ? "the CAs have been rotated"
@@ -82,6 +83,6 @@ internal static class WayBack
     }
 
     private static string SettingsOf(ExistingMember member, TransportSecurity side, string prefix) => string.Join(
-        ' ', member.Spell($"{prefix}cert-file", side.CertFile), member.Spell($"{prefix}key-file", side.KeyFile),
-        member.Spell($"{prefix}trusted-ca-file", side.TrustedCaFile));
+        ' ', member.Spell($"{prefix}cert-file", side.Settings.CertFile), member.Spell($"{prefix}key-file", side.Settings.KeyFile),
+        member.Spell($"{prefix}trusted-ca-file", side.Settings.TrustedCaFile));
 }

@@ -34,7 +34,7 @@ internal sealed class GrpcProxyServer : IRunningServer
     private readonly GrpcProxyTls _tls;
     private readonly EtcdClient _cluster;
     private readonly HttpMessageInvoker _members;
-    private readonly GrpcProxy _proxy;
+    private readonly Proxy.Calls.GrpcProxy _proxy;
     private readonly GrpcHost _host;
     private Task _syncing = Task.CompletedTask;
 
@@ -45,7 +45,7 @@ internal sealed class GrpcProxyServer : IRunningServer
         _tls = new GrpcProxyTls(settings, log);
         _cluster = Connect(endpoints);
         _members = new HttpMessageInvoker(new SocketsHttpHandler { ConnectCallback = DialMemberAsync, UseProxy = false });
-        _proxy = new GrpcProxy(settings.Proxy with { MembersUseTls = _tls.MembersUseTls }, _cluster, _members, _registry, TimeProvider.System, log);
+        _proxy = new(settings.Proxy with { MembersUseTls = _tls.MembersUseTls }, _cluster, _members, _registry, TimeProvider.System, log);
         var options = new GrpcServerOptions
         {
             MaxReceiveMessageBytes = Math.Max(UsualReceiveBytes, settings.MaxSendBytes),

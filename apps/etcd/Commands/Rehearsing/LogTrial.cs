@@ -80,7 +80,7 @@ internal sealed class LogTrial(RunningMember member, MemberClient client, Scratc
         var replay = new ComparedReplay(RealFileSystem.Instance, Ours, _theirs, scratch.Cancellation)
         {
             MinimumLeaseSeconds = member.Options.Member.MinimumLeaseSeconds,
-            MaxLearners = member.Options.MaxLearners,
+            MaxLearners = member.Options.Member.MaxLearners,
         };
         progress.Show(() => replay.Index <= first ? "indexing the keys"
             : replay.Index < last ? $"replaying the log: entry {replay.Index - first} of {last - first}"

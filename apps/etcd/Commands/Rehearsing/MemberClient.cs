@@ -116,12 +116,13 @@ internal sealed class MemberClient : IDisposable
         };
         var options = new EtcdClientOptions { Endpoints = [url], Credentials = credentials, RequestTimeout = s_limit };
         TransportSecurity own = member.Options.ClientTls;
-        if (url.Split(':')[0] is "http" or "unix" || own is { CertFile: "", AutoTls: false })
+        if (url.Split(':')[0] is "http" or "unix" || own is { Settings.CertFile: "", AutoTls: false })
             return options;
         try
         {
             options = (options with { KeyPasswordFile = Setting("key-password-file") })
-                .UseTls(Setting("cacert", own.TrustedCaFile), Setting("cert", own.CertFile), Setting("key", own.KeyFile));
+                .UseTls(Setting("cacert", own.Settings.TrustedCaFile), Setting("cert", own.Settings.CertFile),
+                    Setting("key", own.Settings.KeyFile));
         }
         catch (Exception unusable) when (unusable is CryptographicException or ArgumentException)
         {

@@ -21,7 +21,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         using MemberClient client = await MemberClient.ConnectAsync(member, run, interrupted);
         using MemberProgram? running = run.Flags.IsChanged(RehearseCommand.GoProgram) ? null : new MemberProgram(member);
         string goProgram = running?.Path ?? Existing(run.Flags.Text(RehearseCommand.GoProgram));
-        _report.Add("member", Outcome.Note, $"{member.Options.Name} runs Go's etcd {client.Status.Version}");
+        _report.Add("member", Outcome.Note, $"{member.Options.Member.Name} runs Go's etcd {client.Status.Version}");
         AddSettings(await member.CheckAsync(interrupted));
         AddDoctor(await client.AskDoctorAsync(member.Options, interrupted));
         using var scratch = new ScratchFolder(run.Flags.Text(RehearseCommand.ScratchDirectory), 2 * client.Status.DbSize, interrupted);
@@ -33,7 +33,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             // The servers build indexes of their own, so the replay's memory goes back to the system first.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
             progress.Show(static () => "starting this server on the copy");
-            var trial = new StartTrial(scratch, log.Ours, member.Options.QuotaBackendBytes);
+            var trial = new StartTrial(scratch, log.Ours, member.Options.Member.Backend.QuotaBackendBytes);
             if (await StartOursAsync(trial) is { } ours && replay.Differences.Count == 0)
                 await GoBackAsync(trial, goProgram, ours, log);
             scratch.Cancellation.ThrowIfCancellationRequested();

@@ -46,11 +46,11 @@ internal static class CertificateFlags
             return $"--other-names: \"{wrong}\" is not an IP address or a host name; write it without a scheme or a port";
         if (options.KeyPasswordFile.Length > 0)
             return "--key-password-file does not protect a managed member, which makes its own keys: remove it, and use --seal-keys";
-        if (!options.ClientTls.ReloadsTrustedCa)
+        if (!options.ClientTls.Settings.ReloadsTrustedCa)
             return "--ca-dir needs --trusted-ca-reload: without it a rotation of the CAs would cut this member off";
         return CheckFiles(options.ClientTls) ?? CheckFiles(options.PeerTls)
-            ?? (Path.GetFullPath(options.ClientTls.TrustedCaFile) == Path.GetFullPath(options.PeerTls.TrustedCaFile)
-                || Path.GetFullPath(options.ClientTls.CertFile) == Path.GetFullPath(options.PeerTls.CertFile)
+            ?? (Path.GetFullPath(options.ClientTls.Settings.TrustedCaFile) == Path.GetFullPath(options.PeerTls.Settings.TrustedCaFile)
+                || Path.GetFullPath(options.ClientTls.Settings.CertFile) == Path.GetFullPath(options.PeerTls.Settings.CertFile)
                 ? "--ca-dir needs separate files for clients and peers: their certificates come from different CAs"
                 : null);
     }
@@ -68,17 +68,18 @@ internal static class CertificateFlags
         var layout = new ClusterLayout(options.ManagedDir);
         (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
         options.CaDir = layout.AuthorityFolder;
-        (client.CertFile, client.KeyFile) = (layout.Server("").Certificate, layout.Server("").Key);
-        (peer.CertFile, peer.KeyFile) = (layout.Peer("").Certificate, layout.Peer("").Key);
-        (client.TrustedCaFile, peer.TrustedCaFile) = (layout.MemberTrustFile(""), layout.PeerTrustFile(""));
+        (client.Settings.CertFile, client.Settings.KeyFile) = (layout.Server("").Certificate, layout.Server("").Key);
+        (peer.Settings.CertFile, peer.Settings.KeyFile) = (layout.Peer("").Certificate, layout.Peer("").Key);
+        (client.Settings.TrustedCaFile, peer.Settings.TrustedCaFile) = (layout.MemberTrustFile(""), layout.PeerTrustFile(""));
         // A member that joins, or has lost its data, would stay a learner.
         options.Member.Autopilot.PromotesLearners |= !options.Explicit.Contains("auto-promote-learners");
     }
 
     private static string? CheckFiles(TransportSecurity side) =>
-        side.CertFile.Length == 0 || side.KeyFile.Length == 0 || side.TrustedCaFile.Length == 0
+        side.Settings.CertFile.Length == 0 || side.Settings.KeyFile.Length == 0 || side.Settings.TrustedCaFile.Length == 0
             ? $"--ca-dir needs {side.Settings.Flag("cert-file")}, {side.Settings.Flag("key-file")} and "
                 + $"{side.Settings.Flag("trusted-ca-file")}: they name the files that the member keeps up to date"
-        : side.ClientCertFile.Length > 0 ? $"--ca-dir does not renew {side.Settings.Flag("client-cert-file")}: remove one of the two"
+        : side.Settings.ClientCertFile.Length > 0
+            ? $"--ca-dir does not renew {side.Settings.Flag("client-cert-file")}: remove one of the two"
         : null;
 }

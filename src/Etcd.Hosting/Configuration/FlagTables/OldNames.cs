@@ -107,8 +107,8 @@ internal static class OldNames
     {
         Setting flag = Text(name, Old, "", "CA bundle that client certificates must be signed by; demands them.", (options, path) =>
         {
-            side(options).TrustedCaFile = path;
-            side(options).ClientCertAuth = path.Length > 0;
+            side(options).Settings.TrustedCaFile = path;
+            side(options).Settings.ClientCertAuth = path.Length > 0;
         });
         return flag with { Replacement = replacement, Until = "3.3" };
     }

@@ -63,7 +63,7 @@ internal static class PodFlags
 
     private static string? CheckPasswordUrls(ServerOptions options) =>
         options.Pod.PasswordUrls.Count == 0 ? null
-        : options is not { Pod.IsOn: true, ClientTls: { ClientCertAuth: true, CertFile.Length: > 0 } }
+        : options is not { Pod.IsOn: true, ClientTls: { Settings.ClientCertAuth: true, Settings.CertFile.Length: > 0 } }
             ? "needs --statefulset, --client-cert-auth and a certificate; without them, use --listen-client-urls"
         : options.Pod.PasswordUrls.Any(static url => url.Scheme is not ("http" or "https") || ListenAddress.AddressOf(url) is null)
             ? "needs http or https URLs with an IP address, such as https://0.0.0.0:2382"
@@ -72,7 +72,7 @@ internal static class PodFlags
 
     private static string? CheckNames(ServerOptions options)
     {
-        string name = options.Name;
+        string name = options.Member.Name;
         if (StatefulSet.Split(name) is null)
             return $"--statefulset needs the name of the pod, such as etcd-0, and --name is \"{name}\"";
         if (options.InitialAdvertisePeerUrls is not [{ Scheme: "http" or "https" } url])
@@ -84,7 +84,7 @@ internal static class PodFlags
                     + "--initial-advertise-peer-urls";
         }
         var set = new StatefulSet(options.Member, kubernetes: null);
-        string[] listed = options.InitialCluster.Split(',', StringSplitOptions.TrimEntries);
+        string[] listed = options.Member.InitialCluster.Split(',', StringSplitOptions.TrimEntries);
         return listed.Contains($"{name}={options.Member.PeerUrls[0]}")
             && Enumerable.Range(0, listed.Length).All(pod => listed.Contains($"{set.PodName(pod)}={set.PeerUrlOf(pod)}"))
                 ? null
@@ -95,10 +95,11 @@ internal static class PodFlags
     private static string? CheckOthers(ServerOptions options) => options switch
     {
         { Discovery.Ways: > 0 } or { Proxy.IsOn: true } => "--statefulset cannot be used with discovery or --proxy: remove one of the two",
-        { ForceNewCluster: true } => "--force-new-cluster would make a cluster of each pod; use etcdutl recover on one volume instead",
+        { Member.ForceNewCluster: true } =>
+            "--force-new-cluster would make a cluster of each pod; use etcdutl recover on one volume instead",
         { CaDir.Length: > 0, Pod.Kubernetes: null } when options.Pod.ListsPods =>
             "with --statefulset, the CAs of --ca-dir come from a Secret, which pods do not read with --initial-cluster: remove that flag",
-        { Pod.RestoreFrom.Length: > 0, WalDir.Length: > 0 } => "--statefulset-restore-from cannot be used with --wal-dir",
+        { Pod.RestoreFrom.Length: > 0, Member.WalDirectory.Length: > 0 } => "--statefulset-restore-from cannot be used with --wal-dir",
         _ => null,
     };
 }

@@ -12,7 +12,6 @@ using Etcd.Hosting.Listening;
 using Etcd.Networking.Dialling;
 using Etcd.Networking.Dns;
 using Etcd.Protocol.Errors;
-using Etcd.Proxy.Calls;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -4,7 +4,6 @@ using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation;
 using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Protocol.Auth;

@@ -201,7 +201,7 @@ public sealed class ConfigFileTests : IDisposable
         string path = _folder.Combine("etcd.yaml");
         File.WriteAllBytes(path, [.. "name: a\ndata-dir: caf"u8, 0xe9, (byte)'\n']);
         ParsedCommandLine parsed = CommandLine.Parse(["--config-file", path], new Dictionary<string, string>(StringComparer.Ordinal));
-        Assert.Equal($"error verifying flags, {path}: line 2 has the byte 0xe9, which is not UTF-8: save the file as UTF-8. See 'etcd --help'.", parsed.Failure);
+        Assert.Equal($"error verifying flags, {path}: line 2 has bytes that are not UTF-8 text: save the file as UTF-8. See 'etcd --help'.", parsed.Failure);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using System.Text;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Keys;
 using Etcd.TestKit;
@@ -46,12 +45,12 @@ public sealed class KeyProtectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Password, "utf-8")]
-    [InlineData($"other\n\n{Password}\n", "utf-8")]
-    [InlineData($"{Password}\r\n", "utf-16")]
-    public void FileOfAnEditor_OpensAKeyBehindItsCertificate(string text, string encoding)
+    [InlineData(Password)]
+    [InlineData($"other\n\n{Password}\n")]
+    [InlineData($"{Password}\r\n")]
+    public void FileOfAnEditor_OpensAKeyBehindItsCertificate(string text)
     {
-        File.WriteAllText(PasswordFile, text, Encoding.GetEncoding(encoding));
+        File.WriteAllText(PasswordFile, text);
         TestPair pair = _pki.Issue();
         string plain = File.ReadAllText(pair.Key);
 

@@ -26,7 +26,7 @@ public sealed class ReaderTests
         ],
         ["it is in memory already"] =
         [
-            "apps/etcdctl/Pki/DepotCommands.cs", "src/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/Etcd.Foundation/Files/InputLimit.cs",
+            "apps/etcdctl/Pki/DepotCommands.cs", "src/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/Etcd.Foundation/Files/TextFile.cs",
         ],
         ["only the build for tests has it"] = ["src/Etcd.Foundation/FailPoints/Control/"],
     };

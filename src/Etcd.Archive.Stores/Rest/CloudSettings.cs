@@ -22,7 +22,7 @@ internal static class CloudSettings
                 ? text
                 : throw Unavailable($"{setting}={path} is empty", "put the credentials into that file");
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is TextEncodingException or IOException or UnauthorizedAccessException)
         {
             throw Unavailable($"cannot read {setting}={path}: {OneLine(error.Message)}", "put the file there, readable for this user");
         }

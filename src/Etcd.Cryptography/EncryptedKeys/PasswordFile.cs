@@ -41,13 +41,10 @@ internal static class PasswordFile
         }
     }
 
-    /// <summary>Each line as an editor shows it, and as OpenSSL reads it: with its carriage return, and in any encoding.</summary>
-    public static IEnumerable<byte[]> PasswordsIn(byte[] content)
-    {
-        IEnumerable<byte[]> shown = TextFile.DecodePem(content).Split('\r', '\n').Select(Encoding.UTF8.GetBytes);
-        IEnumerable<byte[]> raw = Encoding.Latin1.GetString(content).Split('\n').Select(Encoding.Latin1.GetBytes);
-        return shown.Concat(raw).DistinctBy(Convert.ToHexString).OrderBy(static line => line.Length == 0);
-    }
+    /// <summary>The bytes of each line, as OpenSSL reads them. It keeps a carriage return on Unix, and drops it on Windows.</summary>
+    public static IEnumerable<byte[]> PasswordsIn(byte[] content) => Encoding.Latin1.GetString(content).Split('\n')
+        .SelectMany(static line => (string[])[line.TrimEnd('\r'), line]).Distinct().OrderBy(static line => line.Length == 0)
+        .Select(Encoding.Latin1.GetBytes);
 
     private static byte[] ReadFileOrPipe(string path)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using Etcd.Foundation.Platform;
 
 namespace Etcd.Foundation.Files;
@@ -63,11 +62,7 @@ public sealed class InputLimit(string what, int mebibytes)
 
     /// <summary>Reads UTF-8, or what a byte-order mark names. Files that people edit go through <see cref="TextFile"/>.</summary>
     /// <inheritdoc cref="Read(string)" path="/exception"/>
-    public string ReadText(string path)
-    {
-        using var text = new StreamReader(new MemoryStream(Read(path)), Encoding.UTF8);
-        return text.ReadToEnd();
-    }
+    public string ReadText(string path) => TextFile.DecodeLeniently(Read(path));
 
     /// <inheritdoc cref="ReadText"/>
     public string[] ReadLines(string path) =>

@@ -52,7 +52,7 @@ public sealed class GoJsonValue
 
     public bool IsArray => _shape == Shape.Array;
 
-    /// <param name="json">In UTF-8 or UTF-16, with or without a byte-order mark.</param>
+    /// <param name="json">In UTF-8, or with a byte-order mark.</param>
     /// <exception cref="PkiException">The bytes are not one JSON value.</exception>
     public static GoJsonValue Parse(ReadOnlySpan<byte> json)
     {

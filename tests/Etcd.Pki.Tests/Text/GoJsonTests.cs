@@ -67,7 +67,7 @@ public sealed class GoJsonTests
     {
         PkiException refused = Assert.Throws<PkiException>(() => GoJsonValue.Parse(Encoding.Latin1.GetBytes("{\n\"O\": \"Müller\"}")));
         Assert.Equal("json: the text is not UTF-8", refused.Message);
-        Assert.Contains("line 2 has the byte 0xfc", refused.Cure, StringComparison.Ordinal);
+        Assert.Contains("line 2 has bytes that are not UTF-8", refused.Cure, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ export async function readKeyFile(file: Blob): Promise<FileKey[]> {
   if (file.size > mostFileBytes) {
     throw new Error(`The file has ${size(file.size)}, and a browser can read ${size(mostFileBytes)}. Export longer prefixes, one by one.`);
   }
-  const json = parse(decode(new Uint8Array(await file.arrayBuffer())));
+  const json = parse(await readText(file));
   if (!isObject(json) || !(Array.isArray(json.kvs) || (json.kvs === undefined && 'header' in json))) {
     throw new Error(`The file has no list "kvs". ${howTo}`);
   }
@@ -34,10 +34,14 @@ export async function readKeyFile(file: Blob): Promise<FileKey[]> {
   return keys;
 }
 
-/** Windows PowerShell redirects output as UTF-16. The decoder drops a byte order mark. */
-function decode(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff || bytes[1] === 0 ? 'utf-16le' : bytes[0] === 0xfe || bytes[0] === 0 ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
+/** Unlike `file.text()`, this reader honours the byte order mark of the UTF-16 that Windows PowerShell writes. */
+function readText(file: Blob): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(reader.result as string);
+    reader.onerror = () => reject(reader.error ?? new Error('The file cannot be read.'));
+    reader.readAsText(file);
+  });
 }
 
 function parse(text: string): unknown {

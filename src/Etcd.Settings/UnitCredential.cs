@@ -10,10 +10,11 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
     /// <summary>The start of the name of the unit in which <c>etcd check</c> tries the service's credentials.</summary>
     public const string TrialPrefix = "etcd-check-";
 
-    /// <summary>The ids with which an encrypted credential begins, by what decrypts it. Two more kinds also need a signed kernel.</summary>
+    /// <summary>The ids with which an encrypted credential begins, by what decrypts it. The signed kinds also need a signed kernel,
+    /// and systemd 262 writes the pinned kind, which names the TPM's root key.</summary>
     private const string TpmId = "0c7cc07b117645919c4b0bea08bc20fe", HostAndTpmId = "93a894094874449090caf2fc93cab553",
         SignedTpmId = "faf7eb9341e3412ca1a436f95a29362f", SignedHostAndTpmId = "af4950a849134eb1a73846304ff30c05",
-        HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
+        PinnedHostAndTpmId = "1414258818a240cd900bce862db5c7b9", HostId = "5a1c6a86df9d4096b1d5a65e0862f19a";
 
     /// <summary>The header is the id, four sizes of 32 bits, the nonce padded to 8 bytes, and for a TPM a mask of registers.</summary>
     private const int IdBytes = 16, NonceSizeOffset = 24, NonceOffset = 32;
@@ -95,7 +96,7 @@ public sealed record UnitCredential(string Name, string Path, bool IsEncrypted)
 
     private static bool? NeedsTpm(byte[] bytes) => Convert.ToHexStringLower([.. bytes.Take(IdBytes)]) switch
     {
-        TpmId or HostAndTpmId or SignedTpmId or SignedHostAndTpmId => true,
+        TpmId or HostAndTpmId or SignedTpmId or SignedHostAndTpmId or PinnedHostAndTpmId => true,
         HostId => false,
         _ => null,
     };

@@ -68,8 +68,10 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
     public string ToText() => $"{Magic} {Version}\nstage {s_stages[(int)Stage]}\nid {Id:x}\n"
         + string.Concat(Peers.Select(static url => $"peer {url}\n")) + (Secret.Length > 0 ? $"secret {Secret}\n" : "") + $"{End}\n";
 
+    /// <remarks>The files of an unfinished set-up still belong to root, and a service that starts meanwhile must learn why.</remarks>
     /// <exception cref="PkiException">It cannot be written; nothing has changed.</exception>
-    public void Write(string path, ManagedFiles files) => files.Write(path, ToText(), AtomicFile.KeyMode);
+    public void Write(string path, ManagedFiles files) =>
+        files.Write(path, ToText(), Stage == MemberStage.Preparing && Secret.Length == 0 ? AtomicFile.PublicMode : AtomicFile.KeyMode);
 
     /// <summary>Leaves the secret out.</summary>
     public override string ToString() => $"{Stage} {Id:x}";

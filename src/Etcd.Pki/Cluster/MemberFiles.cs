@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Etcd.Foundation;
-using Etcd.Pki.Files;
+using Etcd.Pki.Errors;
+using Etcd.Settings;
 
 namespace Etcd.Pki.Cluster;
 
@@ -38,9 +39,17 @@ internal sealed class MemberFiles
         if (plan.DataDirectory != PackagedDataDirectory)
             return plan.DataDirectory ?? $"{writtenFolder}/data";
         string conf = Path.Combine(writtenFolder, "etcd.conf");
-        string? written = (File.Exists(conf) ? InputFile.ReadText(conf) : "").Split('\n')
-            .LastOrDefault(static line => line.StartsWith("ETCD_DATA_DIR=", StringComparison.Ordinal))
-            ?.Split('=', 2)[1].Trim().Trim('"', '\'');
+        Dictionary<string, string> variables = [];
+        try
+        {
+            if (File.Exists(conf))
+                EnvironmentFile.Read(conf, variables, skipsOtherLines: true);
+        }
+        catch (SettingsException unreadable)
+        {
+            throw new PkiException(unreadable.Message, "correct that file, which says where the member's data is");
+        }
+        string? written = variables.GetValueOrDefault("ETCD_DATA_DIR");
         bool isOlder = written is null ? File.Exists(Path.Combine(writtenFolder, OwnUnitName)) : written == OwnUnitDataDirectory;
         return isOlder ? OwnUnitDataDirectory : PackagedDataDirectory;
     }

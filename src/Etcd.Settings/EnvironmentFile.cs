@@ -15,7 +15,7 @@ public static class EnvironmentFile
     /// <param name="skipsOtherLines">As systemd does; otherwise they are errors.</param>
     /// <exception cref="SettingsException">It is unreadable, or not an environment file.</exception>
     public static void Read(string path, IDictionary<string, string> variables, bool skipsOtherLines) =>
-        Parse(skipsOtherLines ? ReadTextAsSystemd(path) : ReadText(path), path, variables, skipsOtherLines);
+        Parse(skipsOtherLines ? Load(path, DecodeAsSystemd) : ReadText(path), path, variables, skipsOtherLines);
 
     /// <inheritdoc cref="Read"/>
     /// <returns>The lines that were skipped, other than comments and headings.</returns>
@@ -40,6 +40,9 @@ public static class EnvironmentFile
             // The value of a skipped line may also continue on further lines.
             string value = ReadValue(text, ref at, hasEscapes: skipsOtherLines || Os.IsUnix)
                 ?? throw Wrong(path, text, start, "has a quote that is never closed");
+            // Outside comments, such bytes make systemd reject the whole file.
+            if (text.AsSpan(start..at).ContainsAny(isComment ? "\0" : "\0\uFFFD"))
+                throw Wrong(path, text, start, "has bytes that are not UTF-8 text: save the file as UTF-8");
             if (isSetting)
                 variables[words[^1]] = value;
         }
@@ -51,19 +54,25 @@ public static class EnvironmentFile
     public static IReadOnlyList<SkippedLine> FindSkipped(string path)
     {
         Dictionary<string, string> meant = [], read = [];
-        IReadOnlyList<SkippedLine> skipped = Parse(ReadText(path), path, meant, skipsOtherLines: true);
-        Read(path, read, skipsOtherLines: true);
+        byte[] bytes = Load(path, static bytes => bytes);
+        IReadOnlyList<SkippedLine> skipped = Parse(DecodeLeniently(bytes), path, meant, skipsOtherLines: true);
+        Parse(DecodeAsSystemd(bytes), path, read, skipsOtherLines: true);
         return [.. skipped, .. meant.Except(read).Select(lost => SkippedLine.DescribeEncoding(path, lost.Key))];
     }
 
     /// <exception cref="SettingsException">It is unreadable.</exception>
-    public static string ReadText(string path) => ReadText(path, static bytes => TextFile.Decode(bytes));
+    public static string ReadText(string path) => Load(path, static bytes => TextFile.Decode(bytes));
 
-    /// <summary>systemd knows no byte-order mark and no UTF-16, and takes CR and LF for two line ends.</summary>
-    private static string ReadTextAsSystemd(string path) =>
-        ReadText(path, static bytes => bytes.Contains((byte)0) ? "" : Encoding.UTF8.GetString(bytes).Replace('\r', '\n'));
+    /// <summary>For the files that systemd reads, whose comments may be in any encoding.</summary>
+    /// <inheritdoc cref="ReadText" path="/exception"/>
+    public static string ReadLeniently(string path) => Load(path, DecodeLeniently);
 
-    private static string ReadText(string path, Func<byte[], string> decode)
+    private static string DecodeLeniently(byte[] bytes) => TextFile.DecodeLeniently(bytes).Replace("\r\n", "\n", StringComparison.Ordinal);
+
+    /// <summary>In an environment file, systemd knows no byte-order mark, and takes CR and LF for two line ends.</summary>
+    private static string DecodeAsSystemd(byte[] bytes) => Encoding.UTF8.GetString(bytes).Replace('\r', '\n');
+
+    private static T Load<T>(string path, Func<byte[], T> decode)
     {
         try
         {

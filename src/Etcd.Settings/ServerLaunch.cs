@@ -53,14 +53,16 @@ public sealed record ServerLaunch(
             : throw new SettingsException($"{FileStatus.CurrentUser} may not read the settings of process {process.Id}");
 
     /// <param name="name">Or a path.</param>
-    public static ServerLaunch FromUnit(string name) => FromUnitFiles(UnitFiles.Open(name)).WithoutPlaceholders();
+    public static ServerLaunch FromUnit(string name) => FromUnitFiles(UnitFiles.Ask(name)).WithoutPlaceholders();
 
     /// <summary>Its values may have placeholders, so it is for a caller that lets systemd run the unit's own lines.</summary>
-    public static ServerLaunch FromUnitFiles(UnitFiles files)
+    /// <param name="admitsScript">Whether a unit that starts another program counts as one that starts etcd without arguments.</param>
+    public static ServerLaunch FromUnitFiles(UnitFiles files, bool admitsScript = false)
     {
         var unit = ServiceUnit.Read(files);
         return (ShellCommand.Unwrap(unit.Command) ?? [.. unit.Command]) is [var program, .. var arguments] && MemberProcess.IsEtcd(program)
             ? new(files.Paths[0], arguments, unit.Variables, unit)
+            : admitsScript ? new(files.Paths[0], [], unit.Variables, unit)
             : throw new SettingsException(
                 $"{files.Paths[0]} starts {unit.Command.FirstOrDefault()}, so the settings of its etcd are unknown")
             {

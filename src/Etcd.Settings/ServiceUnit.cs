@@ -45,11 +45,13 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
     {
         if (files.Hidden is [var hidden, ..])
             throw new SettingsException($"cannot read {hidden}: permission denied");
+        if (files.IsInDoubt)
+            throw new SettingsException($"{files.Name} has a line that is not Key=value, and systemd cannot be asked how it reads that");
         Dictionary<string, string> variables = VariablesOfFolders(files);
         foreach (string name in files.Values("PassEnvironment").SelectMany(Words))
             variables[name] = Placeholder.For($"PassEnvironment={name}");
-        foreach (string[] pair in files.Values("Environment").SelectMany(Words).Select(static word => word.Split('=', 2)))
-            variables[pair[0]] = WithoutEscapes(pair.ElementAtOrDefault(1) ?? "");
+        foreach (string pair in files.ReportedVariables ?? files.Values("Environment").SelectMany(Words).Select(WithoutEscapes))
+            variables[pair.Split('=')[0]] = pair.Split('=', 2).ElementAtOrDefault(1) ?? "";
         string[] environmentFiles = FindEnvironmentFiles(files);
         foreach (string file in environmentFiles)
             EnvironmentFile.Read(file, variables, skipsOtherLines: true);
@@ -60,8 +62,10 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
             ?? throw new SettingsException($"{files.Paths[0]} is not a unit with an ExecStart= line");
         string prefix = PrefixOf(start);
         // After @ the second word is the name that the program sees, and a colon keeps variables as they are.
-        IEnumerable<string> words = Words(start[prefix.Length..]).Where((_, place) => place != 1 || !prefix.Contains('@'))
-            .Select(WithoutEscapes).SelectMany(word => prefix.Contains(':') ? [word] : Expand(word, variables, files));
+        IEnumerable<string> words = (files.ReportedCommand is { } reported && !prefix.Contains('@')
+                ? Words(reported).Select(static word => WithoutEscapes(word, "\"\\$`"))
+                : Words(start[prefix.Length..]).Where((_, place) => place != 1 || !prefix.Contains('@')).Select(WithoutEscapes))
+            .SelectMany(word => prefix.Contains(':') ? [word] : Expand(word, variables, files));
         return new ServiceUnit(files, [.. words], variables) { EnvironmentFiles = environmentFiles };
     }
 
@@ -103,7 +107,7 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
     public static bool IsCreated(UnitFiles files, string path) => FolderSettings.Keys.SelectMany(setting => FoldersOf(files, setting))
         .Any(folder => $"{folder}/".StartsWith($"{path.TrimEnd('/')}/", StringComparison.Ordinal));
 
-    /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>
+    /// <summary>Splits at ASCII blanks outside quotes, and removes the quotes.</summary>
     public static IEnumerable<string> Words(string line) =>
         Word().Matches(line).Select(static word => Quoted().Replace(word.Value, "${text}"));
 
@@ -127,8 +131,10 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
     /// member's.</summary>
     private static bool IsThere(string path) => File.Exists(path) || AccessProblem.FindForReading(path) is not null;
 
-    private static string WithoutEscapes(string word) =>
-        Escape().Replace(word, static escape => escape.Value[1] is '"' or '\'' or '\\' ? escape.Value[1..] : Placeholder.For(escape.Value));
+    private static string WithoutEscapes(string word) => WithoutEscapes(word, "\"\\'");
+
+    private static string WithoutEscapes(string word, string known) => Escape().Replace(
+        word, escape => escape.Value is [_, var letter] && known.Contains(letter) ? $"{letter}" : Placeholder.For(escape.Value));
 
     private static IEnumerable<string> Expand(string word, Dictionary<string, string> variables, UnitFiles files)
     {
@@ -140,13 +146,13 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
             : [Variable().Replace(word, match => match.Value == "$$" ? "$" : ValueOf(match.Groups["name"].Value))];
     }
 
-    [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|\S)+""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
+    [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|[^ \t\r\n])+""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Word();
 
     [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Quoted();
 
-    [GeneratedRegex(@"\\.", RegexOptions.None, MatchMilliseconds)]
+    [GeneratedRegex(@"\\.?", RegexOptions.None, MatchMilliseconds)]
     private static partial Regex Escape();
 
     [GeneratedRegex(@"\$\$|\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, MatchMilliseconds)]

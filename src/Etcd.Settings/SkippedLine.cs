@@ -3,12 +3,23 @@ using Etcd.Foundation;
 
 namespace Etcd.Settings;
 
-/// <summary>A line of an environment file that does not reach the service. Its value is never shown, because it may be a secret.</summary>
+/// <summary>A line of a unit or of an environment file that does not reach the service. Its value is never shown, because it may be
+/// a secret.</summary>
 /// <param name="Name">The variable, flag or YAML key that it seems to set; empty if there is none.</param>
 public sealed partial record SkippedLine(string Path, string Name, string Problem, string Fix)
 {
     /// <summary>Whether saving the file as plain UTF-8 would make it count.</summary>
     public bool IsOfEncoding { get; private init; }
+
+    /// <summary>Whether it is in the unit or a drop-in, where every line is meant as a setting.</summary>
+    public bool IsOfUnit { get; private init; }
+
+    internal static SkippedLine DescribeInUnit(string path, int number, string line) => new(
+        path, Setting().Match(line).Groups["name"].Value is [_, ..] name ? name : "that line", $"systemd skips {path} line {number}",
+        "correct or remove it. A line continues only if a backslash is its very last character, and only spaces and tabs are blanks")
+    {
+        IsOfUnit = true,
+    };
 
     internal static SkippedLine Describe(string path, int number, string line, bool followsComment)
     {

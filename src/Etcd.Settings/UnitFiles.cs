@@ -6,6 +6,8 @@ using Etcd.Foundation.Platform;
 namespace Etcd.Settings;
 
 /// <summary>A systemd unit and its drop-ins, as the next boot will read them.</summary>
+/// <remarks><see cref="Ask"/> takes the files, the command, the variables and the user from systemd. The lines are split here only for what
+/// systemd does not tell, such as credentials, and where it cannot be asked: for a masked unit, and in the running member.</remarks>
 public sealed partial class UnitFiles
 {
     /// <summary>The folder of an operator's own units and drop-ins.</summary>
@@ -13,16 +15,23 @@ public sealed partial class UnitFiles
 
     private const int MatchMilliseconds = 10_000;
 
-    private readonly (string Section, string Key, string Value)[] _lines;
+    /// <summary>The settings that systemd reports under their own names, and each value on a line.</summary>
+    private static readonly string[] s_reported = ["EnvironmentFile", "User", "Group"];
 
-    /// <param name="folders">Searched for drop-ins.</param>
+    private readonly (string Section, string Key, string Value)[] _lines;
+    private readonly ILookup<string, string>? _bySystemd;
+
     /// <exception cref="SettingsException">A file is unreadable.</exception>
-    private UnitFiles(string name, string path, IEnumerable<string> folders)
+    private UnitFiles(string name, string path, ILookup<string, string>? bySystemd = null)
     {
-        Name = name;
+        (Name, _bySystemd) = (name, bySystemd);
+        string parent = Path.GetDirectoryName(path)!;
+        // From another prefix, systemctl enable links the unit into the usual folders.
+        bool isInstalled = Folders.Contains(parent) || parent.EndsWith("/lib/systemd/system", StringComparison.Ordinal);
+        SearchedFolders = isInstalled ? Folders : [parent];
         DropInFolders = [.. ((string[])[name, TemplateOf(name), "service"]).Distinct()
-            .SelectMany(owner => folders.Select(folder => Path.Combine(folder, owner + ".d"))).Where(Directory.Exists)];
-        IEnumerable<string> dropIns = DropInFolders.Where(IsReadable)
+            .SelectMany(owner => SearchedFolders.Select(folder => Path.Combine(folder, owner + ".d"))).Where(Directory.Exists)];
+        IEnumerable<string> dropIns = bySystemd?["DropIn Path"] ?? DropInFolders.Where(IsReadable)
             .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
             .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
         Paths = [path, .. dropIns];
@@ -49,12 +58,25 @@ public sealed partial class UnitFiles
 
     public IReadOnlyList<string> DropInFolders { get; }
 
+    internal IReadOnlyList<string> SearchedFolders { get; }
+
+    /// <summary>Whether systemd has not been asked, and a line is not a plain <c>Key=value</c>.</summary>
+    internal bool IsInDoubt => _bySystemd is null && !_lines.All(static line => line.Key.All(IsOfKey) && line.Key is [not '-', ..]);
+
+    /// <summary>The words of the last <c>ExecStart=</c> as systemd quotes them. Null if it has not been asked, and for the single quotes
+    /// of releases before 249, which are ambiguous.</summary>
+    internal string? ReportedCommand =>
+        _bySystemd?["ExecStart"].LastOrDefault(static line => !line.Contains('\'', StringComparison.Ordinal));
+
+    /// <summary>The <c>NAME=value</c> pairs of <c>Environment=</c>. Null if systemd has not been asked.</summary>
+    internal IEnumerable<string>? ReportedVariables => _bySystemd?["Environment"];
+
     /// <summary>The drop-ins, and folders of them, that this user may not read. Their lines are missing.</summary>
     public IReadOnlyList<string> Hidden { get; }
 
     /// <summary>The lines of <c>[Service]</c> as they are written, in the order in which they apply.</summary>
     public IEnumerable<(string Key, string Value)> ServiceLines =>
-        _lines.Where(static line => line.Section == "[Service]").Select(static line => (line.Key, line.Value));
+        _lines.Where(static line => line.Section == "[Service]" && line.Key.Length > 0).Select(static line => (line.Key, line.Value));
 
     /// <summary>Where the unit's program finds its credentials.</summary>
     public string CredentialFolder => $"/run/credentials/{Name}";
@@ -73,6 +95,17 @@ public sealed partial class UnitFiles
     /// <summary>The part of the name between <c>@</c> and the dot; empty if there is none.</summary>
     public string Instance => Path.GetFileNameWithoutExtension(Name).Split('@', 2).ElementAtOrDefault(1) ?? "";
 
+    /// <summary>Opens a unit as systemd reads it, if systemd can be asked.</summary>
+    /// <inheritdoc cref="Open"/>
+    public static UnitFiles Ask(string name)
+    {
+        UnitFiles own = Open(name);
+        ILookup<string, string> told = SystemdAnalyzer.Describe(own);
+        bool isSameFile = told["Fragment Path"].Select(RealFileSystem.Instance.ResolvePath)
+            .Contains(RealFileSystem.Instance.ResolvePath(own.Paths[0]));
+        return isSameFile ? new UnitFiles(own.Name, own.Paths[0], told) : own;
+    }
+
     /// <param name="name">Or a path. A masked unit is passed over: people mask a service to keep it stopped.</param>
     /// <exception cref="SettingsException">There is no such unit, or a file is unreadable.</exception>
     public static UnitFiles Open(string name)
@@ -83,11 +116,10 @@ public sealed partial class UnitFiles
             : ((string[])[unit, TemplateOf(unit)]).SelectMany(file => Folders.Select(folder => Path.Combine(folder, file)))
                 .FirstOrDefault(static file => File.Exists(file) && new FileInfo(file).LinkTarget != "/dev/null")
             ?? throw new SettingsException($"found no settings of a member: this machine has no unit {name}");
-        string parent = Path.GetDirectoryName(path)!;
         // An alias, such as etcd2.service, is a link to the unit.
         if (!isPath && Path.GetFileName(new FileInfo(path).LinkTarget) is { } target && target != unit && target != TemplateOf(unit))
             unit = target;
-        return new UnitFiles(unit, path, Folders.Contains(parent) ? Folders : [parent]);
+        return new UnitFiles(unit, path);
     }
 
     /// <returns>Null if there is no such unit, or it cannot be read.</returns>
@@ -105,7 +137,8 @@ public sealed partial class UnitFiles
 
     /// <summary>The values of a setting, with specifiers replaced. An empty value takes back the earlier ones.</summary>
     public IEnumerable<string> Values(string key, string section = "[Service]") =>
-        _lines.Where(line => line.Section == section && line.Key == key).Select(static line => line.Value)
+        _bySystemd is not null && s_reported.Contains(key) ? _bySystemd[key]
+        : _lines.Where(line => line.Section == section && line.Key == key).Select(static line => line.Value)
             .Reverse().TakeWhile(static value => value.Length > 0).Reverse().Select(Specify);
 
     public bool IsOn(string key) => Values(key).LastOrDefault() is "yes" or "true" or "on" or "1";
@@ -117,16 +150,22 @@ public sealed partial class UnitFiles
 
     private static IEnumerable<(string Section, string Key, string Value)> ReadLines(string path)
     {
-        IEnumerable<string> lines = EnvironmentFile.ReadText(path).Split('\n', StringSplitOptions.TrimEntries)
-            .Where(static line => line is not ['#' or ';', ..]);
+        IEnumerable<string> lines = EnvironmentFile.ReadLeniently(path).Split('\n')
+            .Where(static line => line.TrimStart(' ', '\t') is not ['#' or ';', ..]);
         string section = "";
-        foreach (string line in string.Join('\n', lines).Replace("\\\n", " ", StringComparison.Ordinal).Split('\n'))
+        // A backslash continues a line only as its very last character, and only if no other backslash escapes it.
+        foreach (string line in Continuation().Replace(string.Join('\n', lines), "${pairs} ").Split('\n').Select(Trim))
         {
-            section = line is ['[', ..] ? line : section;
-            if (line.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value])
-                yield return (section, key, value);
+            if (line is ['[', ..])
+                section = line;
+            else if (line.Length > 0)
+                yield return line.Split('=', 2) is [var key, var value] ? (section, Trim(key), Trim(value)) : (section, "", line);
         }
+
+        static string Trim(string text) => text.Trim(' ', '\t');
     }
+
+    private static bool IsOfKey(char character) => char.IsAsciiLetterOrDigit(character) || character == '-';
 
     private string? OfName(string specifier) => specifier switch
     {
@@ -137,7 +176,8 @@ public sealed partial class UnitFiles
         _ => null,
     };
 
-    /// <summary>Replaces the specifiers that have one simple meaning. Any other becomes a <see cref="Placeholder"/>.</summary>
+    /// <summary>Replaces the specifiers that have one simple meaning. Any other becomes a <see cref="Placeholder"/>, and so do
+    /// bytes that are not UTF-8.</summary>
     private string Specify(string value) => Specifier().Replace(value, match => match.Value switch
     {
         "%%" => "%",
@@ -152,6 +192,9 @@ public sealed partial class UnitFiles
         _ => OfName(match.Value) ?? Placeholder.For(match.Value),
     });
 
-    [GeneratedRegex("%[%A-Za-z]", RegexOptions.None, MatchMilliseconds)]
+    [GeneratedRegex(@"%[%A-Za-z]|\uFFFD", RegexOptions.None, MatchMilliseconds)]
     private static partial Regex Specifier();
+
+    [GeneratedRegex(@"(?<!\\)(?<pairs>(\\\\)*)\\(\n|\z)", RegexOptions.ExplicitCapture, MatchMilliseconds)]
+    private static partial Regex Continuation();
 }

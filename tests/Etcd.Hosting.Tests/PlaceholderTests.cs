@@ -19,8 +19,13 @@ public sealed class PlaceholderTests : IDisposable
     [InlineData("--data-dir=${STATE_DIRECTORY}/%%i", "--data-dir=/var/lib/etcd/one/%i")]
     [InlineData("%d/a ${CREDENTIALS_DIRECTORY}/b", "/run/credentials/etcd@one.service/a|/run/credentials/etcd@one.service/b")]
     [InlineData("""--name=$${A} "--cors=a\"b" """, "--name=${A}|--cors=a\"b")]
-    public void Unit_WithWhatHasOneMeaning_IsRead(string words, string expected) => Assert.Equal(
-        expected.Split('|'), ServerLaunch.FromUnit(Unit($"StateDirectory=etcd/%i\nExecStart=/usr/bin/etcd {words}")).Arguments);
+    public void Unit_WithWhatHasOneMeaning_IsReadAlikeWithAndWithoutSystemd(string words, string expected)
+    {
+        string lines = $"StateDirectory=etcd/%i\nExecStart=/usr/bin/etcd {words}";
+
+        Assert.Equal(expected.Split('|'), ServerLaunch.FromUnit(Unit(lines)).Arguments);
+        Assert.Equal(expected.Split('|'), ReadWithoutSystemd(lines).Arguments);
+    }
 
     [Theory]
     [InlineData("ExecStart=/usr/bin/etcd --name=%b", "%b")]
@@ -30,8 +35,27 @@ public sealed class PlaceholderTests : IDisposable
     [InlineData("PassEnvironment=ETCD_NAME\nExecStart=/usr/bin/etcd", "PassEnvironment=ETCD_NAME")]
     [InlineData("EnvironmentFile=-%h/etcd.conf\nExecStart=/usr/bin/etcd", "%h")]
     public void Unit_WithWhatOnlySystemdKnows_IsUnknownWithoutItsMember(string lines, string placeholder) => Assert.Contains(
-        $"what {placeholder} stands for", Assert.Throws<SettingsException>(() => ServerLaunch.FromUnit(Unit(lines))).Message,
+        $"what {placeholder} stands for", Assert.Throws<SettingsException>(() => ReadWithoutSystemd(lines)).Message,
         StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("ExecStart=/usr/bin/etcd\n  --client-cert-auth=true")]
+    [InlineData("ExecStart=/usr/bin/etcd \\ \n  --client-cert-auth")]
+    [InlineData("\u3000User=etcd\nExecStart=/usr/bin/etcd")]
+    public void Unit_WithAnOddLine_IsUnknownWithoutSystemd(string lines) => Assert.Contains(
+        "systemd cannot be asked", Assert.Throws<SettingsException>(() => ReadWithoutSystemd(lines)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("93a894094874449090caf2fc93cab553", true)]
+    [InlineData("1414258818a240cd900bce862db5c7b9", true)] // From systemd 262 on.
+    [InlineData("5a1c6a86df9d4096b1d5a65e0862f19a", false)]
+    [InlineData("00000000000000000000000000000001", null)]
+    public void Credential_NeedsATpm_ByItsKind(string id, bool? needsTpm)
+    {
+        File.WriteAllText(_folder.Combine("key"), Convert.ToBase64String(Convert.FromHexString(id)));
+
+        Assert.Equal(needsTpm, new UnitCredential("key", _folder.Combine("key"), IsEncrypted: true).NeedsTpm());
+    }
 
     [Fact]
     public void Unit_OfAnInstance_HasTheDropInsOfItsTemplateAndOfAllServices()
@@ -114,6 +138,8 @@ public sealed class PlaceholderTests : IDisposable
         Assert.Equal("ExecStart=+\"/new etcd\" \"check\" --name %b-%i $MORE", lines[^2]);
         Assert.EndsWith("@one.service", TrialUnit.NameFor(service.Unit!.Files), StringComparison.Ordinal);
     }
+
+    private ServerLaunch ReadWithoutSystemd(string lines) => ServerLaunch.FromUnitFiles(UnitFiles.Open(Unit(lines))).WithoutPlaceholders();
 
     private string Unit(string lines)
     {

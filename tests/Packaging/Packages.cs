@@ -19,6 +19,7 @@ public sealed class Packages : IDisposable
             Executable.Write(path, $$"""
                 #!/bin/sh
                 # GLIBC_2.17
+                if [ "$1 $2" = 'check --paths' ]; then exec '{{Server}}' "$@"; fi
                 case $1 in __complete) echo put ;; *) echo "{{name}} $*" ;; esac
 
                 """);
@@ -27,6 +28,9 @@ public sealed class Packages : IDisposable
     }
 
     public static IReadOnlyList<string> Programs { get; } = ["etcd", "etcdctl", "etcdutl", "cfssl", "cfssljson", "cfssl-certinfo"];
+
+    /// <summary>The real program, which reads the settings for check-data.</summary>
+    public static string Server => OurProgram.Jit("etcd");
 
     /// <summary>packaging/ of this repository.</summary>
     public static string Sources { get; } = Path.GetFullPath(Path.Combine(Golden.Root, "..", "..", "packaging"));

@@ -98,5 +98,5 @@ public sealed class TakeoverTests(Packages packages)
         list >before; rpm; list | diff before -
         """);
 
-    private string Run(string script) => ScratchMachine.Run(packages.Output, Functions + script);
+    private string Run(string script) => ScratchMachine.Run(packages.Output, Functions + script, Path.GetDirectoryName(Packages.Server)!);
 }

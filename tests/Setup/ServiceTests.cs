@@ -47,6 +47,37 @@ public sealed class ServiceTests
         says 'warning.*line 5'; test $(grep -c 'systemd.*secret' said) = 0
         """);
 
+    [Theory]
+    [InlineData(@"ExecStart=/usr/bin/etcd\n  --auth-token=secret", "line 4; the service would lack auth-token")]
+    [InlineData(@"ExecStart=/usr/bin/etcd \\ \n  --client-cert-auth", "line 4; the service would lack client-cert-auth")]
+    [InlineData(@"ExecStart=/usr/bin/etcd \\\n\302\240--client-cert-auth", "is not a valid flag")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\n\343\200\200EnvironmentFile=/etc/tls", "line 4; the service would lack EnvironmentFile")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack Environment")]
+    public void Check_OfAUnitThatSystemdReadsOtherwise_Fails_AndShowsNoValue(string lines, string problem) => Run($"""
+        install -d -o etcd /var/lib/etcd; drop_in "$(printf 'ExecStart=\n{lines}')"
+        fails /given/etcd check; says 'problem.*{problem}'; test $(grep -c secret said) = 0
+        """);
+
+    [Fact]
+    public void Check_AdmitsCommentsInAnyEncoding_AndTheHardeningOfLaterReleases_ButNoValueThatIsNotText() => Run("""
+        install -d -o etcd /var/lib/etcd; printf '# \263\311\n' >$conf; drop_in "$(cat $conf; echo ProtectTomorrow=yes)"
+        /given/etcd check >said; says 'Found no problem'
+        printf 'ETCD_NAME=\263\311\n' >>$conf; fails /given/etcd check; says "$conf line 2 has bytes that are not UTF-8"
+        """);
+
+    [Fact]
+    public void Check_TakesDropInsAndSpecifiersFromSystemd() => Run("""
+        cd /etc/systemd/system; mkdir etcd2.service.d; ln -s /lib/systemd/system/etcd.service etcd2.service
+        printf '%s\n' '[Service]' 'Environment=ETCD_DATA_DIR=/srv/%v\x41' >etcd2.service.d/own.conf
+        /given/etcd check --paths >said; says "^data-dir /srv/$(uname -r)A$"
+        """);
+
+    [Fact]
+    public void Service_StartedBeforeTheCompanyHasSigned_SaysThatTheSetUpIsUnfinished() => Run("""
+        /given/etcd init --name a --address 127.0.0.1 --ca-request request.csr; install -d -o etcd /var/lib/etcd /var/log/etcd
+        set -a; . $conf; fails setpriv --reuid etcd --regid etcd --clear-groups /given/etcd; says 'set-up of this member did not finish'
+        """);
+
     [Fact]
     public void Check_FindsPathsOutsideTheSandbox_InFlagsAndConfigFiles() => Run("""
         ln -s /home /srv/link; echo 'DAEMON_ARGS=--wal-dir /srv/link/wal' >$conf

@@ -11,7 +11,10 @@ public static class ScratchMachine
         for name in null urandom; do touch root/dev/$name; mount --bind /dev/$name root/dev/$name; done
         mkdir -m 1777 root/dev/shm; mkdir root/given; mount --bind -o ro "$1" root/given
         dotnet=$2; shift 2
-        for tool; do touch "root/usr/bin/${tool##*/}"; mount --bind -o ro "$tool" "root/usr/bin/${tool##*/}"; done
+        for tool; do
+          if [ -d "$tool" ]; then place=root$tool; mkdir -p "$place"; else place=root/usr/bin/${tool##*/}; touch "$place"; fi
+          mount --bind -o ro "$tool" "$place"
+        done
         ip link set lo up
         exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DOTNET_ROOT="$dotnet" chroot root sh -ec "$script"
         """;
@@ -29,7 +32,7 @@ public static class ScratchMachine
 
     /// <summary>Runs a script there as root. It must succeed.</summary>
     /// <param name="given">A folder that it finds in <c>/given</c>.</param>
-    /// <param name="tools">Programs that it finds in its path.</param>
+    /// <param name="tools">Programs that it finds in its path, and folders that it finds under their own names.</param>
     /// <returns>Its output and its errors.</returns>
     public static string Run(string given, string script, params string[] tools)
     {

@@ -12,6 +12,8 @@ namespace Etcd.App.Commands;
 /// <summary><c>etcd check</c>, which <c>init</c> and <c>join</c> run before they say "Start it".</summary>
 internal static class CheckCommand
 {
+    public const string Paths = "paths";
+
     private const string Unit = "unit";
 
     public static Command<CommandRun> Create() => new Command<CommandRun>
@@ -27,7 +29,8 @@ internal static class CheckCommand
         Run = RunAsync,
     }.With(
         Flag.Text(MemberSettings.ConfigFile, "", "check the member of this file"),
-        Flag.Text(Unit, ServerLaunch.UsualUnit, "check the member of this systemd unit"));
+        Flag.Text(Unit, ServerLaunch.UsualUnit, "check the member of this systemd unit"),
+        Flag.Bool(Paths, value: false, "try nothing: print the data directory, and the paths that the unit hides or makes read-only"));
 
     /// <param name="configFile">Empty for the service.</param>
     public static Task<CheckReport> CheckAsync(CommandRun run, string configFile, string unit = ServerLaunch.UsualUnit) =>
@@ -38,6 +41,11 @@ internal static class CheckCommand
         run.RejectEmpty(MemberSettings.ConfigFile, Unit);
         if (run.Flags.IsChanged(Unit) && (run.Flags.IsChanged(MemberSettings.ConfigFile) || run.Arguments.Count > 0))
             throw new UsageException("--unit cannot be used with --config-file or the server's flags");
+        if (run.Flags.IsOn(Paths))
+        {
+            PrintPaths(run);
+            return;
+        }
         CheckReport report = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
             ? CheckHereAsync(run, run.Arguments)
             : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile), run.Flags.Text(Unit)));
@@ -49,6 +57,22 @@ internal static class CheckCommand
             run.Terminal.Out.Write(report.WarningLines + (report.IsReady ? verdict + ".\n" : report.ProblemLines + restart));
         run.Report(report.WriteTo);
         run.End(report.IsReady ? CommandOutcome.Done : CommandOutcome.Failed());
+    }
+
+    /// <summary>packaging/check-data reads these lines. A unit that starts a script counts with its variables alone.</summary>
+    private static void PrintPaths(CommandRun run)
+    {
+        if (run.Arguments.Count > 0 || run.WritesJson)
+            throw new UsageException("--paths cannot be used with --write-out=json or the server's flags");
+        ServerLaunch launch = run.Flags.Text(MemberSettings.ConfigFile) is [_, ..] file
+            ? ServerLaunch.FromConfigFile(file, run.Terminal.Environment)
+            : ServerLaunch.FromUnitFiles(UnitFiles.Ask(run.Flags.Text(Unit)), admitsScript: true).WithoutPlaceholders();
+        ParsedCommandLine parsed = launch.Parse(out _);
+        run.Terminal.Out.WriteLine($"data-dir {launch.PathOf(parsed.Options.DataDir)}");
+        foreach (ClosedPath closed in UnitCheck.FindClosedPaths(launch, parsed.Options))
+            run.Terminal.Out.WriteLine($"{(closed.IsHidden ? "hidden" : "read-only")} {closed.Name} {closed.Path}");
+        if (parsed.Failure is { } mistake)
+            throw new SettingsException(mistake);
     }
 
     private static async Task<CheckReport> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)

@@ -16,11 +16,13 @@ internal static class ServiceCheck
     public static async Task<CheckReport> RunAsync(ServerLaunch service, CancellationToken cancellationToken)
     {
         using var trial = new ServiceTrial(service);
-        CheckReport report = UnitCheck.AddFindings(await trial.RunAsync(cancellationToken), service);
+        CheckReport report = await trial.RunAsync(cancellationToken);
         if (service.Unit is not { Files: var unit })
             return report;
         RunningProcess? member = MemberProcess.FindIn(unit.Name);
-        ServerOptions? options = TryParse(service);
+        ParsedCommandLine? parsed = TryParse(service);
+        report = UnitCheck.AddFindings(report, service, parsed?.Options);
+        ServerOptions? options = parsed is { Failure: null } ? parsed.Options : null;
         IEnumerable<string> paths = options is null ? [] : NextBoot.PathsOf(options, service.Variables.GetValueOrDefault);
         // The trial has named the files whose lack has stopped it.
         bool hasFailed = !report.WouldStart;
@@ -38,8 +40,9 @@ internal static class ServiceCheck
     /// <inheritdoc cref="RunAsync" path="/exception"/>
     public static async Task<CheckReport> RunAndRecordAsync(string unit, CancellationToken cancellationToken)
     {
-        var files = UnitFiles.Open(unit);
-        var stamps = new UnitStamps(files);
+        // The member compares them with the files that it finds without asking systemd.
+        var stamps = new UnitStamps(UnitFiles.Open(unit));
+        var files = UnitFiles.Ask(unit);
         CheckReport report = await RunAsync(ServerLaunch.FromUnitFiles(files), cancellationToken);
         if (Environment.IsPrivilegedProcess)
         {
@@ -52,12 +55,12 @@ internal static class ServiceCheck
         return report;
     }
 
-    /// <returns>Null if the settings are invalid, which the trial reports, or if only systemd knows a value.</returns>
-    private static ServerOptions? TryParse(ServerLaunch service)
+    /// <returns>Null if the config file is unreadable, which the trial reports, or if only systemd knows a value.</returns>
+    private static ParsedCommandLine? TryParse(ServerLaunch service)
     {
         try
         {
-            return service.WithoutPlaceholders().Parse(out _) is { Failure: null } parsed ? parsed.Options : null;
+            return service.WithoutPlaceholders().Parse(out _);
         }
         catch (SettingsException)
         {

@@ -39,7 +39,7 @@ internal static class SetupCommand
             run.RequireSimpleOrJson();
             if (!Os.IsLinux && arguments[0] is "adopt" or "rehearse" or "secret")
                 throw new BootException($"{command.Path} works only on Linux", "run it on the member's machine");
-            if (!OpenSslLibrary.IsPresent)
+            if (!OpenSslLibrary.IsPresent && !(arguments[0] == "check" && run.Flags.IsOn(CheckCommand.Paths)))
                 throw new BootException(OpenSslLibrary.Problem, OpenSslLibrary.Fix);
             await command.ExecuteAsync(run);
         }

@@ -37,7 +37,7 @@ internal static class SystemdCheck
     private static IEnumerable<BootException> FindRejection(UnitFiles unit)
     {
         if (UnitFiles.Folders.Contains(Path.GetDirectoryName(unit.Paths[0]))
-            && Ask("systemd-analyze", "verify", "--man=no", unit.Name) is { ExitCode: not 0, Error: var error }
+            && SystemdAnalyzer.Verify(unit) is { ExitCode: not 0, Error: var error }
             && error.Split("; ").Where(IsAboutUnit).ToArray() is [_, ..] lines)
         {
             yield return new BootException(

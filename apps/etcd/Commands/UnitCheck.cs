@@ -9,24 +9,27 @@ using Etcd.Settings;
 
 namespace Etcd.App.Commands;
 
+/// <summary>A path of a setting that the service's sandbox hides, or else makes read-only.</summary>
+internal sealed record ClosedPath(string Name, string Path, bool IsHidden);
+
 /// <summary>Finds what systemd keeps from a member: lines of its settings, and paths. A trial outside the unit shows neither.</summary>
 internal static class UnitCheck
 {
     /// <exception cref="SettingsException">A file is unreadable.</exception>
-    public static CheckReport AddFindings(CheckReport report, ServerLaunch service)
+    public static CheckReport AddFindings(CheckReport report, ServerLaunch service, ServerOptions? options)
     {
-        if (service.Unit is not { } unit)
-            return report;
         ILookup<bool, SkippedLine> skipped = FindSkipped(service).ToLookup(IsSetting);
         return report.WithProblems(Explain(skipped[true])).WithWarnings(skipped[false].Select(static line => line.Problem))
-            .WithProblems(FindClosedPaths(service, unit.Sandbox)).WithWarnings(FindReadableSecrets(service));
+            .WithProblems(FindClosedPaths(service, options).DistinctBy(static each => each.Name).Select(Explain))
+            .WithWarnings(FindReadableSecrets(service));
     }
 
     /// <summary>A file that the server itself reads as YAML loses nothing.</summary>
-    public static IEnumerable<SkippedLine> FindSkipped(ServerLaunch service) =>
-        (service.Unit?.EnvironmentFiles ?? []).Except([FindConfigFile(service) ?? ""]).SelectMany(EnvironmentFile.FindSkipped);
+    public static IEnumerable<SkippedLine> FindSkipped(ServerLaunch service) => service.Unit is not { } unit ? [] :
+        SystemdAnalyzer.FindSkipped(unit.Files)
+            .Concat(unit.EnvironmentFiles.Except([FindConfigFile(service) ?? ""]).SelectMany(EnvironmentFile.FindSkipped));
 
-    public static bool IsSetting(SkippedLine line) => line.Name.StartsWith("ETCD_", StringComparison.OrdinalIgnoreCase)
+    public static bool IsSetting(SkippedLine line) => line.IsOfUnit || line.Name.StartsWith("ETCD_", StringComparison.OrdinalIgnoreCase)
         || line.Name == "DAEMON_ARGS" || ServiceVariables.Has(line.Name) || FlagTable.FindAnyCase(line.Name) is not null;
 
     /// <summary>One problem for the lines of a file that have the same fix.</summary>
@@ -47,63 +50,35 @@ internal static class UnitCheck
         }
     }
 
+    /// <summary>A link is hidden if its own place or its target is, and read-only if its target is.</summary>
+    /// <param name="options">As the server reads them. Null if they are unknown.</param>
+    public static IEnumerable<ClosedPath> FindClosedPaths(ServerLaunch service, ServerOptions? options) =>
+        options is null || service.Unit?.Sandbox is not { } sandbox ? [] :
+        from setting in service.Variables.Concat(options.Variables).Where(static each => ServiceVariables.Paths.Contains(each.Key))
+            .Concat(options.Given).Append(new(MemberSettings.ConfigFile, options.ConfigFile))
+        from path in setting.Value.Split(',', ':', '=').Where(IsPath).Select(Path.GetFullPath)
+        let target = RealFileSystem.Instance.ResolvePath(path)
+        from place in new[] { path, target }.Distinct()
+        where sandbox.Hides(place) || (place == target && IsWritten(setting.Key, setting.Value) && sandbox.IsReadOnly(place))
+        select new ClosedPath(setting.Key, place, sandbox.Hides(place));
+
     /// <summary>systemd reads these files as root, so nobody else needs to.</summary>
     private static IEnumerable<string> FindReadableSecrets(ServerLaunch service) =>
         from path in service.Unit!.EnvironmentFiles.Except([FindConfigFile(service) ?? ""])
         where Os.IsUnix && File.GetUnixFileMode(path).HasFlag(UnixFileMode.OtherRead)
             && File.GetUnixFileMode(Path.GetDirectoryName(path)!).HasFlag(UnixFileMode.OtherExecute)
-        from name in ServiceVariables.FindSecretsIn(EnvironmentFile.ReadText(path)).Take(1)
+        from name in ServiceVariables.FindSecretsIn(EnvironmentFile.ReadLeniently(path)).Take(1)
         select $"every user can read {name} in {path}; run: {ShellLine.Of($"chmod o-r {path:path}")}";
 
-    private static IEnumerable<BootException> FindClosedPaths(ServerLaunch service, UnitSandbox sandbox)
-    {
-        foreach ((string name, string value) in ListSettings(service))
-        {
-            string[] paths = [.. value.Split(',', ':', '=').Where(IsPath).Select(Path.GetFullPath)];
-            string[] targets = [.. paths.Select(RealFileSystem.Instance.ResolvePath)];
-            if (paths.Concat(targets).Any(sandbox.Hides))
-            {
-                yield return new($"{name} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp");
-            }
-            else if (IsWritten(name, value) && paths.Any(sandbox.IsReadOnly) && targets.Any(sandbox.IsReadOnly))
-            {
-                yield return new(
-                    $"{name} names a path that the service's sandbox makes read-only",
-                    $"create its folder for the service's user, and add it to ReadWritePaths= with `{SystemdService.Command("edit")}`");
-            }
-        }
-    }
+    private static BootException Explain(ClosedPath closed) => closed.IsHidden
+        ? new($"{closed.Name} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp")
+        : new($"{closed.Name} names a path that the service's sandbox makes read-only",
+            $"create its folder for the service's user, and add it to ReadWritePaths= with `{SystemdService.Command("edit")}`");
 
     /// <summary>In a URL, a host or a bucket follows two slashes.</summary>
     private static bool IsPath(string part) => part is ['/', not '/', ..] or ['/', '/', '/', ..];
 
-    private static bool IsWritten(string name, string value) => (FlagTable.FindVariable(name)?.Name ?? name) switch
-    {
-        "data-dir" or "wal-dir" or "ca-dir" or "audit-log-path" or "log-outputs" => true,
-        SharedSettings.ArchiveUrl => value.StartsWith("file:", StringComparison.Ordinal),
-        _ => false,
-    };
-
-    /// <summary>The settings that count, by variable or flag. A config file replaces both, and a flag replaces its variable.</summary>
-    private static Dictionary<string, string> ListSettings(ServerLaunch service)
-    {
-        string? file = FindConfigFile(service);
-        Dictionary<string, string> settings = service.Variables
-            .Where(each => ServiceVariables.Paths.Contains(each.Key) || (file is null && FlagTable.FindVariable(each.Key) is not null))
-            .ToDictionary();
-        if (file is not null)
-        {
-            return settings.Concat(new SettingsFile(file, isYaml: true).Values).Append(new(MemberSettings.ConfigFile, file))
-                .DistinctBy(static each => each.Key).ToDictionary();
-        }
-        foreach ((int i, string word) in service.Arguments.Index().Where(static each => each.Item.StartsWith('-')))
-        {
-            string[] parts = word.TrimStart('-').Split('=', 2);
-            if (FlagTable.Find(parts[0]) is not { Kind: not SettingKind.Bool } flag)
-                continue;
-            settings.Remove(flag.Variable);
-            settings[flag.Name] = parts.ElementAtOrDefault(1) ?? service.Arguments.ElementAtOrDefault(i + 1) ?? "";
-        }
-        return settings;
-    }
+    private static bool IsWritten(string name, string value) => name is "audit-log-path" or "log-outputs"
+        || name.EndsWith("-dir", StringComparison.Ordinal) || name.EndsWith("-urls", StringComparison.Ordinal)
+        || (name == SharedSettings.ArchiveUrl && value.StartsWith("file:", StringComparison.Ordinal));
 }

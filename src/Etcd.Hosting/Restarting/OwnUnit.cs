@@ -100,7 +100,7 @@ internal sealed class OwnUnit
     {
         try
         {
-            var launch = ServerLaunch.FromUnit(_name);
+            var launch = ServerLaunch.FromUnitFiles(UnitFiles.Open(_name)).WithoutPlaceholders();
             return launch.Unit!.EnvironmentFiles.SelectMany(EnvironmentFile.FindSkipped).Any() ? null : launch;
         }
         catch (SettingsException)

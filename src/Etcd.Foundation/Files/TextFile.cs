@@ -4,13 +4,14 @@ using System.Text.Unicode;
 namespace Etcd.Foundation.Files;
 
 /// <summary>Decodes the text files that people edit: UTF-8, or the encoding that a byte-order mark names.</summary>
-/// <remarks>Other bytes are rejected with their line. Which letters they mean would be a guess, and a wrong guess would end up in a folder's
-/// name or in a certificate.</remarks>
+/// <remarks>Other bytes are rejected with their line. Which letters they mean would be a guess, and a wrong guess would end up in a
+/// folder's name or in a certificate.</remarks>
 public static class TextFile
 {
     /// <summary>Reads and decodes a whole file, of at most <see cref="InputLimit.Settings"/>.</summary>
     /// <exception cref="TextEncodingException">It is not valid text.</exception>
-    /// <exception cref="IOException">The file cannot be read; <see cref="UnauthorizedAccessException"/> where this user may not.</exception>
+    /// <exception cref="IOException">The file cannot be read; <see cref="UnauthorizedAccessException"/> where this user may
+    /// not.</exception>
     public static string Read(string path) => Decode(InputLimit.Settings.Read(path));
 
     /// <summary>The text, with each line ended by <c>\n</c>.</summary>

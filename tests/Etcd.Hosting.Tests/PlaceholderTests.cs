@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Etcd.App.Commands;
+using Etcd.App.Commands.Check;
 using Etcd.Foundation.Platform;
 using Etcd.Settings;
 using Etcd.TestKit;

@@ -32,12 +32,12 @@ public sealed partial class TextTests
         ("apps/etcdctl/V2/Cli/V2Connections.cs", " -d ", "Go's output"),
         ("apps/etcdctl/V2/Commands/MemberCommands.cs", "ETCD_NAME=", "Go's output"),
         ("apps/etcdctl/Commands/MemberCommands.cs", "={quote(", "Go's output, or SettingsValue as an argument"),
-        ("apps/etcd/Commands/TrialUnit.cs", "ExecStart=", "the unit's own words, and words from SettingsValue"),
+        ("apps/etcd/Commands/Check/TrialUnit.cs", "ExecStart=", "the unit's own words, and words from SettingsValue"),
         ("src/Etcd.Foundation/Remedies/SystemdService.cs", "ReadWritePaths={argument}", "advice, with paths that the caller has quoted"),
         ("src/Etcd.Foundation/Remedies/SystemdService.cs", "+ ReadLog", "a constant"),
         ("src/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
         ("src/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),
-        ("apps/etcd/Commands/PackagedService.cs", "add EnvironmentFile=", "a sentence"),
+        ("apps/etcd/Commands/Service/PackagedService.cs", "add EnvironmentFile=", "a sentence"),
     ];
 
     [Fact]

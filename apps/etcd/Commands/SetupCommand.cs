@@ -1,6 +1,9 @@
-using Etcd.App.Commands.Adopting;
-using Etcd.App.Commands.Rehearsing;
-using Etcd.App.Commands.Secrets;
+using Etcd.App.Commands.Adopt;
+using Etcd.App.Commands.Check;
+using Etcd.App.Commands.Init;
+using Etcd.App.Commands.Join;
+using Etcd.App.Commands.Rehearse;
+using Etcd.App.Commands.Secret;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cryptography;

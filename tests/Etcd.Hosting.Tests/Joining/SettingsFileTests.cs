@@ -1,4 +1,4 @@
-using Etcd.App.Commands;
+using Etcd.App.Commands.Service;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
 

@@ -1,0 +1,80 @@
+using System.ComponentModel;
+using System.Globalization;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Platform;
+using Etcd.Foundation.Remedies;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+
+namespace Etcd.App.Commands.Check;
+
+/// <summary>Asks the running systemd what the trial does not show: whether it accepts the whole unit, and what it has only until the next
+/// reboot.</summary>
+internal static class SystemdCheck
+{
+    /// <param name="dataFolders">Those of the member's data and log.</param>
+    public static CheckReport AddFindings(CheckReport report, UnitFiles unit, IEnumerable<string> dataFolders, bool isRunning) => report
+        .WithProblems(CheckReport.Systemd, FindRejection(unit))
+        .WithWarnings(isRunning ? FindUnloadedChanges(unit) : [])
+        .WithWarnings([.. FindPassingVariables(unit), .. dataFolders.SelectMany(FindPassingMount)]);
+
+    private static ProgramResult? Ask(string program, params string[] arguments)
+    {
+        try
+        {
+            return Programs.Run(Programs.Prepare(program, arguments));
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
+
+    private static string Show(string unit, string property) =>
+        Ask("systemctl", "show", "--value", $"--property={property}", unit)?.Text ?? "";
+
+    /// <summary>The tool also reports on the units that this one depends on, and a start does not fail for those.</summary>
+    private static IEnumerable<BootException> FindRejection(UnitFiles unit)
+    {
+        if (UnitFiles.Folders.Contains(Path.GetDirectoryName(unit.Paths[0]))
+            && SystemdAnalyzer.Verify(unit) is { ExitCode: not 0, Error: var error }
+            && error.Split("; ").Where(IsAboutUnit).ToArray() is [_, ..] lines)
+        {
+            yield return new BootException(
+                $"systemd would not start the unit: {string.Join("; ", lines)}",
+                unit.IsMasked ? SystemdService.Command("unmask", unit.Name)
+                    : $"correct that with `{SystemdService.Command("edit", unit.Name)}`");
+        }
+
+        bool IsAboutUnit(string line) =>
+            line.StartsWith($"{unit.Name}: ", StringComparison.Ordinal) || line.StartsWith($"Unit {unit.Name} ", StringComparison.Ordinal);
+    }
+
+    /// <summary>A reboot reads the unit's files, but a restart uses what systemd has loaded.</summary>
+    private static string[] FindUnloadedChanges(UnitFiles unit) => Show(unit.Name, "NeedDaemonReload") == "yes"
+        ? [$"systemd has not loaded the latest changes to {unit.Name}; before a restart, run: {SystemdService.Reload}"]
+        : [];
+
+    private static IEnumerable<string> FindPassingVariables(UnitFiles unit) =>
+        from line in (Ask("systemctl", "show-environment")?.Text ?? "").Split('\n')
+        let name = line.Split('=')[0]
+        where name.StartsWith("ETCD_", StringComparison.Ordinal) || ServiceVariables.Secrets.Contains(name)
+            || (name != "PATH" && unit.Values("ExecStart").Any(start => start.Contains($"${{{name}}}", StringComparison.Ordinal)))
+        select $"systemd gives {name} to every service, which a reboot ends if it is from `{SystemdService.SetEnvironment}`; "
+            + "move it into the member's settings";
+
+    /// <summary>Containers and ZFS also mount without a unit, but do so before the services start.</summary>
+    private static IEnumerable<string> FindPassingMount(string folder)
+    {
+        if (Ask("findmnt", "--noheadings", "--first-only", "--output=TARGET", "--target", RealFileSystem.Instance.ResolvePath(folder))
+            is { ExitCode: 0, Text: not "/" and var mount } && Show(mount, "FragmentPath") == ""
+            && SinceBoot(mount) > SinceBoot("basic.target") && Ask("findmnt", "--fstab", "--mountpoint", mount) is { ExitCode: not 0 })
+        {
+            yield return $"{folder} is on {mount}, which was mounted after the boot and is not in /etc/fstab. Without it, the member "
+                + $"has no data; add it there, and add RequiresMountsFor={mount} to the unit";
+        }
+
+        static long SinceBoot(string unit) =>
+            long.TryParse(Show(unit, "ActiveEnterTimestampMonotonic"), CultureInfo.InvariantCulture, out long time) ? time : 0;
+    }
+}

@@ -100,7 +100,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Upkeep _upkeep;
     private readonly Retirement _retirement;
     private readonly PeerRoster _roster;
-    private readonly StartCheck _startCheck;
+    private readonly InitialCorruptionCheck _corruptionCheck;
     private readonly ClusterEntry _entry;
     private readonly FenceGate _fence;
     private readonly Archiver? _archiver;
@@ -177,11 +177,11 @@ public sealed class Member : IMember, IAsyncDisposable
         var corruption = new CorruptionMonitor(
             MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, options.Executor, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync, options, clock);
-        _startCheck = new StartCheck(
+        _corruptionCheck = new InitialCorruptionCheck(
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
-            booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, tokens, clock, log.For("server/membership"));
+            booted, _applied, guard, publisher, _corruptionCheck, options, logInbox, _fence, tokens, clock, log.For("server/membership"));
         _choice = new ChoiceParts(
             MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, leaseClock, options, clock, log,
             stopping);
@@ -325,7 +325,7 @@ public sealed class Member : IMember, IAsyncDisposable
         try
         {
             // A restarted member whose content differs from the others' must not join them again.
-            if (await member._startCheck.BeforeJoiningAsync(cancellationToken) is { } rejection)
+            if (await member._corruptionCheck.BeforeJoiningAsync(cancellationToken) is { } rejection)
                 throw rejection;
             member.Audit = member._lifetime.Own(EntryAudit.Attach(member._parts, member._applyLoop));
         }
@@ -345,7 +345,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool IsReady => Readiness == Readiness.Ready;
 
-    public bool DiffersFromPeers => _startCheck.FoundDifference;
+    public bool DiffersFromPeers => _corruptionCheck.FoundDifference;
 
     public bool IsStandby(ulong memberId) => Cluster.Current.Find(memberId) is { } member && _options.Autopilot.IsStandby(member);
 

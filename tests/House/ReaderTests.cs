@@ -20,8 +20,9 @@ public sealed class ReaderTests
         ],
         ["one of our programs has written it, under a name that no user chooses"] =
         [
-            "apps/etcd/Bitnami/MembershipFiles.cs", "apps/etcd/Commands/Rehearse/StartTrial.cs", "apps/etcd/Commands/Secret/",
-            "apps/etcd/Commands/Check/ServiceCheck.cs", "apps/etcd/Commands/Check/ServiceTrial.cs", "apps/etcdutl/Restore/RestoredMember.cs",
+            "apps/etcd/Bitnami/MembershipFiles.cs", "apps/etcd/Commands/Rehearse/ServersOnCopy.cs", "apps/etcd/Commands/Secret/",
+            "apps/etcd/Commands/Check/ServiceVerdict.cs", "apps/etcd/Commands/Check/TrialProcess.cs",
+            "apps/etcdutl/Restore/RestoredMember.cs",
             "src/Etcd.Enrollment/Sealing/RootKeyLink.cs", "src/Etcd.Hosting/Restarting/UnitStamps.cs",
         ],
         ["it is in memory already"] =

@@ -18,8 +18,8 @@ namespace Etcd.Server.Joining;
 /// apply an entry of a leader ─→ publish name and client URLs ─→ compare the data with the other members ─→ look for a fence ─→ ready
 /// </code></remarks>
 internal sealed class ClusterEntry(
-    BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
-    LogInbox wal, FenceGate fence, TokenProvider tokens, TimeProvider clock, Logger log)
+    BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, InitialCorruptionCheck check,
+    MemberOptions options, LogInbox wal, FenceGate fence, TokenProvider tokens, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 

@@ -44,7 +44,7 @@ internal sealed class ExistingMember
         _file = configFile is not null ? new SettingsFile(configFile, isYaml: true)
             : run.Flags.IsChanged(LaunchFlags.EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
             : FindFileOf(_launch.Unit);
-        foreach (SkippedLine line in UnitCheck.FindSkipped(_launch).Where(UnitCheck.IsSetting))
+        foreach (SkippedLine line in LostSettingsCheck.FindSkipped(_launch).Where(LostSettingsCheck.IsSetting))
         {
             // Saving the file would give the member a setting that it has never had.
             if (line.IsOfEncoding && line.Path == _file?.Path)

@@ -70,7 +70,7 @@ internal static class CheckCommand
             : ServerLaunch.FromUnitFiles(UnitFiles.Ask(run.Flags.Text(Unit)), admitsScript: true).WithoutPlaceholders();
         ParsedCommandLine parsed = launch.Parse(out _);
         run.Terminal.Out.WriteLine($"data-dir {launch.PathOf(parsed.Options.DataDir)}");
-        foreach (ClosedPath closed in UnitCheck.FindClosedPaths(launch, parsed.Options))
+        foreach (ClosedPath closed in LostSettingsCheck.FindClosedPaths(launch, parsed.Options))
             run.Terminal.Out.WriteLine($"{(closed.IsHidden ? "hidden" : "read-only")} {closed.Name} {closed.Path}");
         if (parsed.Failure is { } mistake)
             throw new SettingsException(mistake);
@@ -91,7 +91,7 @@ internal static class CheckCommand
         {
             return report.WithProblems(problem);
         }
-        return await StartCheck.RunAsync(parsed.Options, report, run.Interrupted);
+        return await InProcessCheck.RunAsync(parsed.Options, report, run.Interrupted);
     }
 
     private static async Task<CheckReport> CheckServiceAsync(string unit, CancellationToken cancellationToken)
@@ -121,12 +121,12 @@ internal static class CheckCommand
         const string Settings = $"{PackagedService.Folder}/etcd.conf";
         try
         {
-            return await ServiceCheck.RunAndRecordAsync(unit, cancellationToken);
+            return await ServiceVerdict.RunAndRecordAsync(unit, cancellationToken);
         }
         catch (SettingsException unknown)
             when (unknown.StartsOtherProgram && unit == ServerLaunch.UsualUnit && Environment.IsPrivilegedProcess && File.Exists(Settings))
         {
-            return (await ServiceCheck.RunAsync(ServerLaunch.FromEnvironmentFile(Settings), cancellationToken)).WithWarnings(
+            return (await ServiceVerdict.RunAsync(ServerLaunch.FromEnvironmentFile(Settings), cancellationToken)).WithWarnings(
                 [$"{unknown.Message}; only {Settings} was checked, as root. Make sure that etcd gets the variables in that file"]);
         }
     }

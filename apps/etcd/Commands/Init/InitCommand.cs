@@ -128,7 +128,7 @@ internal static class InitCommand
         if ((own.GetValueOrDefault(Flag) ?? folder.Settings.Values.GetValueOrDefault(Flag)) is not { Length: > 0 } url)
             return Task.CompletedTask;
         LocalMember.UseVariables(folder.Settings.Values, run.Terminal);
-        return StartCheck.RejectUsedArchiveAsync(url, run.Interrupted);
+        return InProcessCheck.RejectUsedArchiveAsync(url, run.Interrupted);
     }
 
     /// <summary>A drill often runs beside the package's service, which has the default ports.</summary>

@@ -34,7 +34,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             // The servers build indexes of their own, so the replay's memory goes back to the system first.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
             progress.Show(static () => "starting this server on the copy");
-            var trial = new StartTrial(scratch, log.Ours, member.Options.Member.Backend.QuotaBackendBytes);
+            var trial = new ServersOnCopy(scratch, log.Ours, member.Options.Member.Backend.QuotaBackendBytes);
             if (await StartOursAsync(trial) is { } ours && replay.Differences.Count == 0)
                 await GoBackAsync(trial, goProgram, ours, log);
             scratch.Cancellation.ThrowIfCancellationRequested();
@@ -123,7 +123,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
     }
 
     /// <returns>Null if it has failed.</returns>
-    private async Task<Served?> StartOursAsync(StartTrial trial)
+    private async Task<Served?> StartOursAsync(ServersOnCopy trial)
     {
         (Served? ours, string failure) = await trial.RunAsync(Environment.ProcessPath!);
         // Leases expire in the copy, so a server may have a higher revision than it found.
@@ -139,7 +139,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
         return ours;
     }
 
-    private async Task GoBackAsync(StartTrial trial, string program, Served ours, LogTrial log)
+    private async Task GoBackAsync(ServersOnCopy trial, string program, Served ours, LogTrial log)
     {
         const string Step = "way-back", Fix = "give --go-program the server of Go's etcd, in the cluster's release";
         progress.Show(static () => "starting Go's etcd on the copy");

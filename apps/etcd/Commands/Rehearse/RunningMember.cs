@@ -74,9 +74,9 @@ internal sealed class RunningMember
         try
         {
             if (_launch.WorkingDirectory.Length == 0)
-                return await StartCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken);
+                return await InProcessCheck.RunAsync(Options, new CheckReport().WithWarnings(_parsed.Warnings), cancellationToken);
             string[] changes = ProcessId is { } id ? SettingsDrift.FindChanges(Options, new RunningProcess(id)) : [];
-            return (await ServiceCheck.RunAsync(_launch, cancellationToken)).WithProblems(SettingsDrift.FindUnreadFiles(_launch))
+            return (await ServiceVerdict.RunAsync(_launch, cancellationToken)).WithProblems(SettingsDrift.FindUnreadFiles(_launch))
                 .WithWarnings(changes is [] ? [] : [$"the running member has other values for {string.Join(", ", changes)}"]);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException or JsonException)

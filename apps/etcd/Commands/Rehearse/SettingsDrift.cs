@@ -23,7 +23,7 @@ internal static class SettingsDrift
         {
             yield break;
         }
-        IEnumerable<string> read = unit.EnvironmentFiles.Append(UnitCheck.FindConfigFile(launch) ?? "");
+        IEnumerable<string> read = unit.EnvironmentFiles.Append(LostSettingsCheck.FindConfigFile(launch) ?? "");
         foreach (string path in s_ofPackage.Except(read).Where(File.Exists))
         {
             Dictionary<string, string> variables = [];

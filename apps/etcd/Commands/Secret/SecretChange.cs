@@ -117,7 +117,7 @@ internal sealed class SecretChange(bool? usesTpm)
 
     private async Task<CheckReport> RunTrialAsync(CancellationToken cancellationToken)
     {
-        using ServiceTrial trial = _settings.NewTrial(checksArchiveKeys: GuardsArchive);
+        using TrialProcess trial = _settings.NewTrial(checksArchiveKeys: GuardsArchive);
         foreach ((UnitCredential credential, byte[] bound, _) in _credentials.Values)
             trial.Replace(credential.Name, bound);
         return await trial.RunAsync(cancellationToken);

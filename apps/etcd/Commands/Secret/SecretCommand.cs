@@ -86,7 +86,7 @@ internal static class SecretCommand
         if (isSaved)
         {
             change.Save(run.Terminal.Out.WriteLine);
-            report = await ExplainAsync(ServiceCheck.RunAndRecordAsync(ServerLaunch.UsualUnit, run.Interrupted));
+            report = await ExplainAsync(ServiceVerdict.RunAndRecordAsync(ServerLaunch.UsualUnit, run.Interrupted));
         }
         run.Terminal.Out.Write(report.WarningLines + report.ProblemLines);
         bool isGood = isSaved ? report.WouldStart : report.IsReady;

@@ -43,13 +43,13 @@ internal sealed class ServiceSettings
     }
 
     /// <summary>A trial of the service with the changes so far.</summary>
-    public ServiceTrial NewTrial(bool checksArchiveKeys)
+    public TrialProcess NewTrial(bool checksArchiveKeys)
     {
-        var trial = new ServiceTrial(Service);
+        var trial = new TrialProcess(Service);
         var variables = _changes.Where(each => each.Value.File != _configFile)
             .ToDictionary(static each => FlagTable.Find(each.Key)?.Variable ?? each.Key, static each => each.Value.Value);
         if (checksArchiveKeys)
-            variables[StartCheck.ArchiveKeysVariable] = "1";
+            variables[InProcessCheck.ArchiveKeysVariable] = "1";
         trial.Replace(variables);
         if (_changes.Values.Any(each => each.File == _configFile))
             trial.ReplaceConfigFile(_configFile!.Text);

@@ -75,7 +75,7 @@ internal static class PackagedService
         string file = folder.EnvironmentFile;
         if (!unit.EnvironmentFiles.Contains(file))
             return new($"{launch.Origin} does not read that file", $"add EnvironmentFile={file} with `{SystemdService.Command("edit")}`");
-        return UnitCheck.FindConfigFile(launch) is { } other && other != folder.ConfigFile
+        return LostSettingsCheck.FindConfigFile(launch) is { } other && other != folder.ConfigFile
             ? new($"the service reads {other} instead of that file",
                 $"remove ETCD_CONFIG_FILE from its settings; see: {SystemdService.Command("cat")}")
             : null;
@@ -87,9 +87,9 @@ internal static class PackagedService
         if (File.Exists(folder.RecordFile) || ServerLaunch.TryFromUsualUnit() is not { } launch)
             return;
         // The command saves its own file as plain UTF-8.
-        IEnumerable<SkippedLine> lost = UnitCheck.FindSkipped(launch)
-            .Where(line => UnitCheck.IsSetting(line) && !(line.IsOfEncoding && line.Path == folder.EnvironmentFile));
-        if (UnitCheck.Explain(lost).FirstOrDefault() is { } problem)
+        IEnumerable<SkippedLine> lost = LostSettingsCheck.FindSkipped(launch)
+            .Where(line => LostSettingsCheck.IsSetting(line) && !(line.IsOfEncoding && line.Path == folder.EnvironmentFile));
+        if (LostSettingsCheck.Explain(lost).FirstOrDefault() is { } problem)
             throw new JoinException(problem.Message, problem.Fix);
     }
 

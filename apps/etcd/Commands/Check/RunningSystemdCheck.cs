@@ -10,7 +10,7 @@ namespace Etcd.App.Commands.Check;
 
 /// <summary>Asks the running systemd what the trial does not show: whether it accepts the whole unit, and what it has only until the next
 /// reboot.</summary>
-internal static class SystemdCheck
+internal static class RunningSystemdCheck
 {
     /// <param name="dataFolders">Those of the member's data and log.</param>
     public static CheckReport AddFindings(CheckReport report, UnitFiles unit, IEnumerable<string> dataFolders, bool isRunning) => report

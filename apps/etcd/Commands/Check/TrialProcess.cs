@@ -12,9 +12,9 @@ using Etcd.Settings;
 
 namespace Etcd.App.Commands.Check;
 
-/// <summary>Runs <see cref="StartCheck"/> in another process that is set up like the service, because root's shell has rights, files and
-/// variables that the service lacks. It can try changes that are not saved yet. Used once.</summary>
-internal sealed class ServiceTrial(ServerLaunch service) : IDisposable
+/// <summary>Runs <see cref="InProcessCheck"/> in another process that is set up like the service, because root's shell has rights, files
+/// and variables that the service lacks. It can try changes that are not saved yet. Used once.</summary>
+internal sealed class TrialProcess(ServerLaunch service) : IDisposable
 {
     private const string Credentials = "credentials";
 

@@ -18,7 +18,7 @@ namespace Etcd.Server.Corruption;
 /// </code>
 /// When a cluster forms, a majority does not outvote a member with more data: two empty members are a majority, too. Only then does a
 /// difference raise CORRUPT: the restart of one member must not stop the writes of a cluster that runs.</remarks>
-internal sealed class StartCheck(
+internal sealed class InitialCorruptionCheck(
     BootedMember booted, PeerHashes hashes, PeerComparison comparison, Func<CancellationToken, ValueTask> readBarrier,
     Func<CancellationToken, Task> raiseAlarm, DamageMarks marks, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
 {

@@ -19,7 +19,7 @@ using Etcd.Settings;
 namespace Etcd.App.Commands.Check;
 
 /// <summary>Judges a member's next start and tries its archive, with the user and the variables of this process.</summary>
-internal static class StartCheck
+internal static class InProcessCheck
 {
     /// <summary>If it is set, a trial also checks that the keys open all that a restore from the archive may need.</summary>
     public const string ArchiveKeysVariable = "CHECK_ETCD_ARCHIVE_KEYS";

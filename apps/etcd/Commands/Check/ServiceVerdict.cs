@@ -11,18 +11,18 @@ namespace Etcd.App.Commands.Check;
 
 /// <summary>The verdict on the next start of a service, for <c>etcd check</c>, <c>init</c>, <c>join</c>, <c>rehearse</c>, <c>secret</c> and
 /// the packages.</summary>
-internal static class ServiceCheck
+internal static class ServiceVerdict
 {
     /// <exception cref="SettingsException">A file is unreadable, or the trial has reported nothing.</exception>
     public static async Task<CheckReport> RunAsync(ServerLaunch service, CancellationToken cancellationToken)
     {
-        using var trial = new ServiceTrial(service);
+        using var trial = new TrialProcess(service);
         CheckReport report = await trial.RunAsync(cancellationToken);
         if (service.Unit is not { Files: var unit })
             return report;
         RunningProcess? member = MemberProcess.FindIn(unit.Name);
         ParsedCommandLine? parsed = TryParse(service);
-        report = UnitCheck.AddFindings(report, service, parsed?.Options);
+        report = LostSettingsCheck.AddFindings(report, service, parsed?.Options);
         ServerOptions? options = parsed is { Failure: null } ? parsed.Options : null;
         IEnumerable<string> paths = options is null ? [] : NextBoot.PathsOf(options, service.Variables.GetValueOrDefault);
         // The trial has named the files whose lack has stopped it.
@@ -34,7 +34,7 @@ internal static class ServiceCheck
         if (!hasFailed && member is not null && options is not null)
             report = report.WithProblems("data", FindOtherData(member, service.PathOf(options.Member.DatabasePath)));
         string[] data = options is null ? [] : [service.PathOf(options.Member.DataDirectory), service.PathOf(options.Member.WalDirectory)];
-        return SystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0), member is not null);
+        return RunningSystemdCheck.AddFindings(report, unit, data.Where(static path => path.Length > 0), member is not null);
     }
 
     /// <summary>Also tells the running member the verdict, for <c>ok-to-stop</c> and doctor.</summary>

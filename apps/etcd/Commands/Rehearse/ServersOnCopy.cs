@@ -22,7 +22,7 @@ internal sealed record Served(MemberFacts Facts, TimeSpan StartTime, long Memory
 
 /// <summary>Starts servers on the copy, as the only member of a new cluster.</summary>
 /// <remarks>They know no peer, get none of the member's variables, and listen only on Unix sockets in the private folder.</remarks>
-internal sealed class StartTrial
+internal sealed class ServersOnCopy
 {
     private const string Name = "rehearsal", ClientSocket = "localhost:1", PeerUrl = "unix://localhost:2";
 
@@ -32,7 +32,7 @@ internal sealed class StartTrial
     private readonly string[] _flags;
 
     /// <param name="database">It is moved.</param>
-    public StartTrial(ScratchFolder scratch, string database, long quotaBytes)
+    public ServersOnCopy(ScratchFolder scratch, string database, long quotaBytes)
     {
         _scratch = scratch;
         var member = new StoredMember(1) { Name = Name, PeerUrls = [PeerUrl] };

@@ -13,7 +13,7 @@ namespace Etcd.App.Commands.Check;
 internal sealed record ClosedPath(string Name, string Path, bool IsHidden);
 
 /// <summary>Finds what systemd keeps from a member: lines of its settings, and paths. A trial outside the unit shows neither.</summary>
-internal static class UnitCheck
+internal static class LostSettingsCheck
 {
     /// <exception cref="SettingsException">A file is unreadable.</exception>
     public static CheckReport AddFindings(CheckReport report, ServerLaunch service, ServerOptions? options)

@@ -116,6 +116,21 @@ lost_key() {
   halt
 }
 
+pasted_lines() {
+  say "A machine whose drop-in was pasted from a guide"; boot pasted
+  install ./etcd.deb >/dev/null; inside etcdctl put hello world >/dev/null
+  inside mkdir /etc/systemd/system/etcd.service.d
+  paste() { inside sh -c 'printf "[Service]\nExecStart=\n$0\n" >/etc/systemd/system/etcd.service.d/own.conf' "$1"; }
+  paste '# \263\311\nExecStart=/usr/bin/etcd \\\n  "--wal-dir=" --log-level=warn $DAEMON_ARGS'
+  check 'a comment in GBK does not matter' 'Found no (other )?problem' inside etcd check
+  paste 'ExecStart=/usr/bin/etcd\n  --client-cert-auth=true'
+  check 'a missing backslash is named' 'problem.*line 4.*lack client-cert-auth' inside etcd check
+  paste 'ExecStart=/usr/bin/etcd \\ \n  --log-level=warn'
+  check 'a blank after a backslash' 'old program keeps running' install ./etcd.deb
+  check 'leaves the member running' world inside etcdctl get hello
+  halt
+}
+
 refusals() {
   say "Machines on which it must not start"; boot refusals
   install ./etcd.deb >/dev/null; inside etcdctl put old store >/dev/null
@@ -183,6 +198,6 @@ tarball_and_back() {
 }
 
 make_base
-for part in ${PARTS:-clean_machine takeover edited_unit hardened_unit drop_ins lost_key refusals tarball tarball_and_back}; do $part; done
+for part in ${PARTS:-clean_machine takeover edited_unit hardened_unit drop_ins lost_key pasted_lines refusals tarball tarball_and_back}; do $part; done
 say "$passed right, $failed wrong"
 [ $failed -eq 0 ]

@@ -67,7 +67,8 @@ public static class EnvironmentFile
     /// <inheritdoc cref="ReadText" path="/exception"/>
     public static string ReadLeniently(string path) => Load(path, DecodeLeniently);
 
-    private static string DecodeLeniently(byte[] bytes) => TextFile.DecodeLeniently(bytes).Replace("\r\n", "\n", StringComparison.Ordinal);
+    private static string DecodeLeniently(byte[] bytes) =>
+        TextFile.DecodeLeniently(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
     /// <summary>In an environment file, systemd knows no byte-order mark, and takes CR and LF for two line ends.</summary>
     private static string DecodeAsSystemd(byte[] bytes) => Encoding.UTF8.GetString(bytes).Replace('\r', '\n');

@@ -15,6 +15,7 @@ public sealed class PlaceholderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [InlineData("--name=a \\\r\n--cors=b\rUser=etcd", "--name=a|--cors=b")]
     [InlineData("--name=%i-%p-%N", "--name=one-etcd-etcd@one")]
     [InlineData("--data-dir=${STATE_DIRECTORY}/%%i", "--data-dir=/var/lib/etcd/one/%i")]
     [InlineData("%d/a ${CREDENTIALS_DIRECTORY}/b", "/run/credentials/etcd@one.service/a|/run/credentials/etcd@one.service/b")]

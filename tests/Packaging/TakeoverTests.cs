@@ -78,13 +78,13 @@ public sealed class TakeoverTests(Packages packages)
 
     [Fact]
     public void Tarball_BesideTheUnitOfDebian_FindsItsData() => Run("""
-        printf 'Environment=%s\n' DAEMON_ARGS= ETCD_DATA_DIR=/var/lib/etcd/default >/lib/systemd/system/etcd.service
+        printf '%s\n' '[Service]' Environment=ETCD_DATA_DIR=/var/lib/etcd/default ExecStart=/usr/bin/etcd >/lib/systemd/system/etcd.service
         mkdir -p /var/lib/etcd/default/member/wal/0; tarball; /usr/local/lib/etcd/check-data
         """);
 
     [Fact]
     public void Tarball_UnderAStrictUmask_InstallsWhatTheServiceCanRun() =>
-        Run("umask 077; tarball --prefix /opt/new; runuser -u etcd -- test -x /opt/new/bin/etcd");
+        Run("umask 077; tarball --prefix /opt/new; runuser -u etcd -- test -x /opt/new/bin/etcd; /opt/new/lib/etcd/check-data");
 
     [Fact]
     public void Rpm_OverAPackageWithOtherSettings_KeepsItsUnitAndItsFiles() => Run("""

@@ -21,6 +21,9 @@ public static partial class SystemdAnalyzer
             ProcessStartInfo start = Programs.Prepare("systemd-analyze", "verify", "--man=no", isFoundByName ? unit.Name : unit.Paths[0]);
             start.WorkingDirectory = "/";
             (start.Environment["SYSTEMD_LOG_LEVEL"], start.Environment["SYSTEMD_LOG_TARGET"]) = (logLevel, "console");
+            // Release 247 colours its messages even in a pipe.
+            foreach (string ornament in (string[])["COLOR", "LOCATION", "TIME"])
+                start.Environment[$"SYSTEMD_LOG_{ornament}"] = "0";
             // By itself it leaves out what generators have written. A final colon adds its own folders.
             start.Environment["SYSTEMD_UNIT_PATH"] = string.Join(':', unit.SearchedFolders) + (isFoundByName ? ":" : "");
             return unit.Name.Contains("@.", StringComparison.Ordinal) ? null : Programs.Run(start);
@@ -53,7 +56,8 @@ public static partial class SystemdAnalyzer
     private static partial Regex Entry();
 
     [GeneratedRegex(
-        @"(^|; )(?<path>/[^:;]+):(?<line>\d{1,9}): ((?!; /).)*[Ii]gnoring((?!; ).)*", RegexOptions.ExplicitCapture, MatchMilliseconds)]
+        @"(^|; )(?<path>/[^:;]+):(?<line>\d{1,9}): ((?!; /).)*([Ii]gnoring|Unknown lvalue|Missing '=')((?!; ).)*",
+        RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Ignored();
 
     /// <summary>One unit serves many releases of systemd, and an older one skips the newer ways to confine or limit a process. An unknown

@@ -55,7 +55,7 @@ public sealed class ServiceTests
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack Environment")]
     public void Check_OfAUnitThatSystemdReadsOtherwise_Fails_AndShowsNoValue(string lines, string problem) => Run($"""
         install -d -o etcd /var/lib/etcd; drop_in "$(printf 'ExecStart=\n{lines}')"
-        fails /given/etcd check; says 'problem.*{problem}'; test $(grep -c secret said) = 0
+        fails env SYSTEMD_LOG_COLOR=1 /given/etcd check; says 'problem.*{problem}'; test $(grep -c secret said) = 0
         """);
 
     [Fact]

@@ -69,7 +69,7 @@ internal static class CheckCommand
             ? ServerLaunch.FromConfigFile(file, run.Terminal.Environment)
             : ServerLaunch.FromUnitFiles(UnitFiles.Ask(run.Flags.Text(Unit)), admitsScript: true).WithoutPlaceholders();
         ParsedCommandLine parsed = launch.Parse(out _);
-        run.Terminal.Out.WriteLine($"data-dir {launch.PathOf(parsed.Options.DataDir)}");
+        run.Terminal.Out.WriteLine($"data-dir {launch.PathOf(parsed.Options.Member.DataDirectory)}");
         foreach (ClosedPath closed in LostSettingsCheck.FindClosedPaths(launch, parsed.Options))
             run.Terminal.Out.WriteLine($"{(closed.IsHidden ? "hidden" : "read-only")} {closed.Name} {closed.Path}");
         if (parsed.Failure is { } mistake)

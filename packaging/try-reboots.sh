@@ -176,7 +176,7 @@ try_cluster() {
   for name in "${members[@]}"; do must on "$name" sh -c 'etcdutl audit verify /var/log/etcd/* || [ $? = 3 ]'; done
 }
 
-# Up to sharp.6, credentials were bound to the PCR that systemd chooses, which is that of Secure Boot.
+# Stored by sharp.6: credentials that are bound to the PCR that systemd chooses, which is that of Secure Boot.
 try_rebind() {
   local credential=/etc/etcd/encryption-key.cred
   members=(a)

@@ -60,6 +60,7 @@ public sealed record SegmentHeader : IHeader<SegmentHeader>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? EncryptedSince { get; init; }
 
+    // Stored by sharp.6: encrypted segments without this field.
     /// <summary>The names of the operator's keys that open this segment; null if it is plain, or its writer does not record them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? KeyNames { get; init; }

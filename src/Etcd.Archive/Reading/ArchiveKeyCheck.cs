@@ -62,6 +62,7 @@ public sealed class ArchiveKeyCheck(IObjectStore store, Keyring keys)
         try
         {
             SegmentHeader? segment = head ?? (await reader.FindEndAsync(first.Timeline.Id, long.MaxValue, cancellationToken))?.Head.Header;
+            // Stored by sharp.6: encrypted segments that name no keys.
             while (segment is { KeyNames: { } names, KeysSince: { } since } && segment.Sequence > first.Sequence)
             {
                 samples.Add(new Sample(reader.Number, names, reader.Names.Segment(segment.Sequence), segment.Mark.Revision, IsBase: false));

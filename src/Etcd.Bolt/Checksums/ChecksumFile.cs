@@ -129,12 +129,13 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
     private static void Finish(Span<byte> sector, long number) =>
         BinaryPrimitives.WriteUInt32LittleEndian(sector[CrcOffset..], CrcOf(sector, number));
 
-    /// <remarks>A torn write of a later commit without checksums can leave the tag in place. Earlier releases wrote no id.</remarks>
+    /// <remarks>A torn write of a later commit without checksums can leave the tag in place.</remarks>
     private static bool BelongsTo(IFile file, Meta meta)
     {
         Span<byte> header = stackalloc byte[SectorBytes];
         return file.Read(0, header) == SectorBytes && IsWhole(header, 0) && header.StartsWith(Magic)
             && BinaryPrimitives.ReadUInt32LittleEndian(header[VersionOffset..]) == Version
+            // Stored by sharp.6: a header whose transaction id is 0.
             && BinaryPrimitives.ReadUInt64LittleEndian(header[TransactionOffset..]) is var last && (last == 0 || meta.TransactionId <= last)
             && (BinaryPrimitives.ReadUInt64LittleEndian(header[TagBeforeOffset..]) == meta.Tag
                 || BinaryPrimitives.ReadUInt64LittleEndian(header[TagAfterOffset..]) == meta.Tag);

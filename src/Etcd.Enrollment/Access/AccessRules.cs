@@ -63,6 +63,7 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
         return !Exists(holder) ? Absent(holder) : KeysOf(holder.MemberId).Any() ? Unlisted(shown) : null;
     }
 
+    // Stored by sharp.3: CAs that have certified keys before there was a list.
     /// <summary>What a CA from before the list has issued is not on it. That excuse ends when its key is reported stolen.</summary>
     public bool MayBeUnlisted(CaKind ca) => ca is CaKind.Early or CaKind.Adopted && List.StolenGeneration == 0;
 

@@ -54,6 +54,7 @@ internal sealed class CaChoice(TimeProvider clock)
             : Spare is { } spare ? new(spare, "not in the backup")
             : throw new BootException(
                 ArchiveUrl is null ? "a snapshot has no CAs"
+                // Stored by sharp.3: the archive of a managed cluster without its set-up.
                 : setup is null ? $"{ArchiveUrl} has no CAs: they were deleted, or its cluster was unmanaged or ran an earlier release"
                 : $"{ArchiveUrl} has no CAs, because it is not encrypted",
                 $"add --ca-from with your copy of a member's ca folder; or {NewOnes}");

@@ -81,7 +81,7 @@ internal static class AuthorityFolder
                 WriteCa(files, KeptPath(folder), kept);
             else
                 unused.AddRange([KeptPath(folder).Certificate, KeptPath(folder).Key]);
-            // An earlier release would misread the single files of a renamed CA. The version in this file stops it.
+            // Stored by sharp.7: the rotation file stays beside the single files of a renamed CA, which is now part of the format.
             if (!authority.Current.Client.IsRenamed)
                 unused.Add(rotation);
             files.Clean(folder, [.. unused]);
@@ -102,6 +102,7 @@ internal static class AuthorityFolder
     {
         try
         {
+            // Stored by sharp.7: a complete folder that still has its rotation file.
             return stored.Current.Client.IsRenamed && ReadSingleFiles(folder, files) == stored
                 && files.Exists(KeptPath(folder).Key) == (stored.Bridge.Kept is not null);
         }

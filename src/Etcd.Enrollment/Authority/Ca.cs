@@ -41,7 +41,7 @@ public sealed record Ca(string CertificatePem, string KeyPem)
         }
     }
 
-    /// <summary>Whether a company's CA has changed its subject so far that an earlier release would misread it.</summary>
+    /// <summary>Whether a company's CA has changed its subject so far that its files need version 4.</summary>
     internal bool IsRenamed
     {
         get

@@ -86,6 +86,7 @@ public sealed record ClusterAuthority
     {
         if (text.Split('\n', 2)[0].TrimEnd().Split(' ') is not [Magic, var version, .. var rest])
             throw new PkiException($"it does not begin with \"{Magic}\"");
+        // Stored by sharp.7: versions 1 to 4. Each release writes the lowest version that can hold its CAs.
         if (version is not ("1" or "2" or "3" or "4"))
             throw new PkiException($"its format has version {version}, and this release reads up to version {Version}");
         bool awaits = rest is [RequestStep];

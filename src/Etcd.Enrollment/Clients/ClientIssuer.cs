@@ -116,9 +116,10 @@ public sealed class ClientIssuer(
             await list.AddAsync(origin.Line, cancellationToken);
     }
 
-    /// <summary>A key that an earlier release has certified gets on the list at its next renewal with a quorum.</summary>
+    /// <summary>A key that is not on the list gets on it at its next renewal with a quorum.</summary>
     private async Task TryListAsync(ListEntry entry, CancellationToken cancellationToken)
     {
+        // Stored by sharp.3: keys that were certified before there was a list.
         using var patience = new CancellationTokenSource(s_listPatience, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         try

@@ -85,6 +85,7 @@ public sealed class ClientKeys
             Key = key,
             IsRevoked = list.IsRevoked(client, key),
             IsAdministrator = auth.HasRole(client.Name, "root"),
+            // Stored by sharp.7: keys without a record of their issuer.
             HasUnknownIssuer = origins.Length == 0 || origins.Any(static origin => origin.Asker is null),
             Issuers =
             {

@@ -17,7 +17,8 @@ internal sealed record InvitationOrigin(string Name, ulong MemberId, long Expire
 
     public static IEnumerable<InvitationOrigin> In(IssuedList list) => list.Entries.Select(Parse).OfType<InvitationOrigin>();
 
-    /// <returns>Null if an earlier release has made the invitation.</returns>
+    // Stored by sharp.7: invitations without an inviter.
+    /// <returns>Null if that is not recorded.</returns>
     public static Asker? AskerOf(IssuedList list, ulong memberId) =>
         list.Of($"{Inviter}:{memberId:x}").Concat(list.Of($"{Admitted}:{memberId:x}")).Select(Parse).FirstOrDefault()?.Asker;
 

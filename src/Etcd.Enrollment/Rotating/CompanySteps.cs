@@ -80,7 +80,7 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
                 + $"{old.End:yyyy-MM-dd}; have it revoked when the rotation is complete";
             if (next.Company?.Certificates.Any(link => CaReference.IsSameCa(link, old.Certificates[^1])) != true)
             {
-                // An earlier release kept no spare certificates, and each earlier ca.pem has that root.
+                // Stored by sharp.6: a rotation that kept no spare certificates, although each earlier ca.pem has that root.
                 bool hasGap = own.Current.ClientGeneration > 1 && own.Bridge == Bridge.None;
                 yield return $"from step 3 on, clients that trust only \"{old.Certificates[^1].Subject}\" reject the members"
                     + (hasGap ? ", and so may those with a ca.pem from before the last rotation" : "");
@@ -103,9 +103,10 @@ internal sealed class CompanySteps(RotateRequest request, ClusterAuthority own, 
 
     private Handover HandoverTo(Ca next) => new(own.Bridge, own.Current.Client, next, clock.GetUtcNow());
 
-    /// <summary>The rotation may have waited long for its clients, or an earlier release may have taken the certificate.</summary>
+    /// <summary>The rotation may have waited long for its clients.</summary>
     private void CheckStillSound(Ca next)
     {
+        // Stored by sharp.6: a certificate that was accepted by weaker checks.
         if (CompanyRequest.Judge(next, [.. next.Company!.Certificates], clock.GetUtcNow()) is [_, ..] rejections)
         {
             throw new PkiException(

@@ -15,7 +15,8 @@ internal static class SharedSettings
 
     public const string ClusterName = "cluster-name", SealKeys = "seal-keys";
 
-    /// <summary>Precedes one of <see cref="ManualFlags"/> in a cluster's settings. Earlier releases skip such a name.</summary>
+    // Stored by sharp.7: this prefix in the settings of archives, so its spelling must stay.
+    /// <summary>Precedes one of <see cref="ManualFlags"/> in a cluster's settings.</summary>
     public const string ManualPrefix = "manual:";
 
     private const string FileScheme = "file:";

@@ -122,6 +122,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             }
             else if (credential.FindBootRegisters() is [_, ..] registers)
             {
+                // Stored by sharp.6: credentials that are bound to Secure Boot.
                 yield return new(HealthLevel.Warning, "would not start after an update of Secure Boot: a credential is bound to it")
                 {
                     Cause = $"{credential.Path} is bound to PCR {string.Join(" and ", registers)} of the TPM, so an update of "

@@ -15,7 +15,7 @@ internal sealed class SecretOwners(StatefulSet set)
     /// <summary>The value ends with the Secret's namespace, so that it does not count in a copy of that namespace.</summary>
     public string ValueIn(IKubernetes home) => $"{set.Kubernetes!.Namespace}/{set.Name}/{home.Namespace}";
 
-    /// <param name="hasForeignKey">Decides for a Secret that an earlier version has filled, which names no owner.</param>
+    /// <param name="hasForeignKey">Decides for a Secret that is filled, but names no owner.</param>
     /// <exception cref="KubernetesException">Another release fills the Secret.</exception>
     public void Check(IKubernetes home, DeclaredClient client, KubernetesData secret, bool hasForeignKey)
     {
@@ -23,6 +23,7 @@ internal sealed class SecretOwners(StatefulSet set)
         string? owner = secret[Key] == ValueIn(home) ? null
             : secret[Key].Split('/') is [var from, var release, var to] && to == home.Namespace ? $"{release} in the namespace {from}"
             : wasForeign ? last.Owner
+            // Stored by sharp.5: Secrets that name no owner.
             : hasForeignKey ? "another cluster"
             : null;
         if (owner is null)

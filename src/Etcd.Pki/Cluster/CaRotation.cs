@@ -50,6 +50,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
     /// <summary>Programs that know only an earlier CA accept the server certificates.</summary>
     public bool ServesEarlierCas => File.Exists(_layout.CrossFile);
 
+    // Stored by sharp.3: CAs whose path length limit forbids cross-signing.
     /// <summary>Stage 2 has left the server certificates alone, as the old CA cannot cross-sign. <see cref="Retire"/> goes on.</summary>
     /// <exception cref="PkiException">The folder has no set-up, or a file is broken.</exception>
     public bool WaitsForRetire =>
@@ -313,6 +314,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         using (ca)
         using (key)
             actions.AddRange(_layout.FindMembers().Select(member => TrustedFiles.WriteRevocationList(_layout, member, ca, key, clock)));
+        // Stored by sharp.2: settings that name one CA for members and clients.
         IEnumerable<string> files = _layout.FindMembers().Select(_layout.MemberFolder)
             .SelectMany(static folder => new[] { Path.Combine(folder, "etcd.conf"), Path.Combine(folder, "etcd.yaml") });
         foreach (string file in files.Where(File.Exists))

@@ -15,6 +15,7 @@ internal static class MachineScript
         fi
         """;
 
+    // Stored by sharp.2: a unit in the folder of each member, which --switch-unit removes.
     /// <param name="folder">Where the member's folder is on its machine.</param>
     /// <param name="data">The data directory.</param>
     /// <param name="peerUrl">The member's own: a data directory that does not mention it belongs to another cluster.</param>

@@ -66,6 +66,7 @@ internal static class SetupAdvice
 
     private static string? SwitchUnit(ClusterPlan plan, ClusterMember member, string folder)
     {
+        // Stored by sharp.2: a unit in the folder of each member.
         string unit = Path.Combine(folder, MemberFiles.OwnUnitName);
         return plan.InstallDirectory is { } target && File.Exists(unit)
             ? ShellLine.Of($"{Ssh(member, Script(target) + " --switch-unit"):ready} && rm {unit:path}")

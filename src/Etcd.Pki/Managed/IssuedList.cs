@@ -90,7 +90,8 @@ internal sealed class IssuedList
 
     public IEnumerable<string> KeysOf(Holder holder) => Of(OwnerOf(holder)).SelectMany(static entry => entry.Value.Split('+'));
 
-    /// <summary>A holder without any entry is known by its name alone: it is new, of an earlier release, or restored.</summary>
+    // Stored by sharp.3: members and clients without any entry.
+    /// <summary>A holder without any entry is known by its name alone: it is new, older than the list, or restored.</summary>
     public bool Allows(Holder holder, string key) => !IsRevoked(holder, key) && (!KeysOf(holder).Any() || KeysOf(holder).Contains(key));
 
     public bool IsRevoked(Holder holder, string key) => _hasRevocations && Has(RevocationOf(holder, key));

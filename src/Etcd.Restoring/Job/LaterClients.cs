@@ -127,8 +127,9 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
         }
     }
 
-    /// <param name="later">Empty if it is not known, because an earlier release has written the set-up.</param>
+    /// <param name="later">Empty if it is not known.</param>
     private static IEnumerable<string> FindDemoted(IEnumerable<string> administrators, IReadOnlyList<string> later) =>
+        // Stored by sharp.7: a set-up that lists no administrators.
         later.Count == 0 ? [] : administrators.Except(later).Except(["root"]);
 
     private static string[] NamesOf(IEnumerable<ClientRole> clients) =>

@@ -179,10 +179,11 @@ internal sealed class TimelineClaim(
             Store(_claim);
     }
 
-    /// <summary>An earlier release's claim names no place, and only the member list tells where its member ran.</summary>
+    /// <summary>For a claim without a place, only the member list tells where its member ran.</summary>
     private bool IsFromElsewhere(Claim claim)
     {
         ClusterView cluster = source.Rooms.Cluster.Current;
+        // Stored by sharp.3: claims that name no place.
         DataOrigin origin = IdentityRule.Decide(new IdentityFacts
         {
             IsAtRecordedPlace = claim.Place is null ? null : claim.Place == _place,

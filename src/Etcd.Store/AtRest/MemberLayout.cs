@@ -61,7 +61,8 @@ public static class MemberLayout
         new(Place.Member, Removed, Content.None, Deleter.Operator),
         new(Place.Member, FencePrefix + "*", Content.None, Deleter.Nobody),
         new(Place.Member, NeedsRepair, Content.None, Deleter.Member),
-        new(Place.Member, "needs-comparison", Content.None, Deleter.Operator), // Stored by sharp.7.
+        // Stored by sharp.7: an empty file, which has no effect now.
+        new(Place.Member, "needs-comparison", Content.None, Deleter.Operator),
         new(Place.Member, HashDiffers, Content.None, Deleter.Member),
         new(Place.Member, LostEntries, Content.None, Deleter.Operator),
         new(Place.Member, HasV2Keys, Content.None, Deleter.Operator),

@@ -56,7 +56,7 @@ public static class Bcrypt
         string salt = Encoding.ASCII.GetString(encoded[..EncodedSaltBytes]);
         if (salt.AsSpan().ContainsAnyExcept(Alphabet))
             return false;
-        // Compat: builds up to 151ab25 hashed a password with replacement characters for its bytes outside UTF-8.
+        // Stored by sharp.5: the hash of a password with replacement characters for its bytes outside UTF-8.
         return CryptographicOperations.FixedTimeEquals(Compute(password, cost, salt).AsSpan(HashOffset), encoded[EncodedSaltBytes..])
             || (!PasswordText.IsUtf8(password) && Verify(hash, Encoding.UTF8.GetString(PasswordText.ToBytes(password))));
     }

@@ -195,7 +195,7 @@ public sealed class Cluster
             bool isStored = added.IsLearner && MembershipBuckets.Load(_backend).WasAdded(added.Id);
             return entry.Validate(view, limit ?? (isStored ? int.MaxValue : LearnerLimitBeforeV36));
         }
-        // Builds up to 151ab25 could leave a rejected learner in the v2 store.
+        // Stored by sharp.5: a rejected learner that was left in the v2 store.
         ClusterView accepted = view with { Members = [.. view.Members.Where(member => _current.WasAdded(member.Id))] };
         return entry.Validate(accepted, _current.WasAdded(added.Id) ? limit ?? int.MaxValue : 0);
     }

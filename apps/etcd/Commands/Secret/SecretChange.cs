@@ -44,6 +44,7 @@ internal sealed class SecretChange(bool? usesTpm)
 
     private UnitFiles Unit => _settings.Service.Unit!.Files;
 
+    // Stored by sharp.6: credentials that are bound to Secure Boot.
     /// <summary>Takes the credentials that an update would lock, and those that only the running member still has.</summary>
     public void Rebind()
     {

@@ -66,7 +66,8 @@ internal sealed class MemberFolder
     /// <summary>The file that the member is started with.</summary>
     public SettingsFile Settings => AllSettings[0];
 
-    /// <summary>Earlier releases wrote both kinds of file, and either may be in use.</summary>
+    // Stored by sharp.3: members with both etcd.conf and etcd.yaml.
+    /// <summary>The member's files of settings. Either kind may be in use.</summary>
     public IReadOnlyList<SettingsFile> AllSettings => field ??=
     [
         .. (IsPackaged ? new[] { EnvironmentFile, ConfigFile } : [ConfigFile, EnvironmentFile])

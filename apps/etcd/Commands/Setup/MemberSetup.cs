@@ -190,6 +190,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     {
         known ??= Folder.IsPackaged ? PackagedService.FindUnreadSettings(Folder) : null;
         CheckReport report = await CheckCommand.CheckAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
+        // Stored by sharp.3: members with both etcd.conf and etcd.yaml.
         report = report.WithWarnings(
             from other in Folder.AllSettings.Skip(1)
             from name in other.Values.Keys.Except(Folder.Settings.Values.Keys)

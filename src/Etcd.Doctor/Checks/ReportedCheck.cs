@@ -36,7 +36,7 @@ internal static class ReportedCheck
     public static IEnumerable<string> NotChecked(ClusterFacts facts)
     {
         if (facts.Answering.Where(static member => member is { ReportsHealth: false, WhyUnseen: null }).ToArray() is [_, ..] silent)
-            yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version";
+            yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd";
         else if (facts.Answering.Any(static member => member.WhyUnseen is not null))
             yield return "certificates, backups and the next start of the members whose metrics could not be read";
         else if (facts.Answering.Any() && facts.Answering.All(static member => member.Metrics.All("etcd_archive_info").Count == 0))

@@ -135,7 +135,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             // A withdrawal may have been committed just before the learner.
             CheckNotWithdrawn(invitation);
         }
-        JoinResponse welcome = await WelcomeAsync(invitation, request.TakesFiles);
+        JoinResponse welcome = await WelcomeAsync(invitation);
         log.Info(
             "admitted a new member as a learner", ("name", call.Name), LogField.Hex("added-peer-id", call.MemberId),
             ("remote-addr", call.Caller?.ToString()));
@@ -378,7 +378,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     }
 
     /// <summary>The CAs are read after the learner was added: a rotation that begins later waits for it.</summary>
-    private async Task<JoinResponse> WelcomeAsync(Invitation invitation, bool withFiles)
+    private async Task<JoinResponse> WelcomeAsync(Invitation invitation)
     {
         ClusterView cluster = member.Cluster.Current;
         var response = new JoinResponse { Outcome = Outcome.Accepted, MemberId = invitation.MemberId };
@@ -398,8 +398,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             response.Settings["seal-keys"] = "true";
         response.Variables.Add(shared.Variables);
         response.WrappedKey = shared.WrappedKey;
-        if (withFiles)
-            response.Files.Add(shared.Files);
+        response.Files.Add(shared.Files);
         return response;
     }
 

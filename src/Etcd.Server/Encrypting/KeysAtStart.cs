@@ -85,7 +85,7 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
         (StoredMember member, PeerVersions program) = (others[unfit], programs[unfit]!);
         throw new BootException(
             $"--encryption-key cannot be used in this cluster: member {member.Id:x} at {string.Join(',', member.PeerUrls)} runs "
-            + $"{(program.Features is null ? $"Go's etcd {program.Server}" : "an older version")}, which cannot read an encrypted snapshot",
+            + $"Go's etcd {program.Server}, which cannot read an encrypted snapshot",
             "start this member without --encryption-key, run this program on every member, and then set the flag");
     }
 }

@@ -18,7 +18,7 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         string endpoint = (await go.ServerAsync()).Endpoint;
         ToolResult result = await Tool.RunAsync("archive", "status", "--endpoints", endpoint);
         Assert.Equal((1, ""), (result.Code, result.Output));
-        Assert.Contains($"no member archives: {endpoint} is Go's etcd or an older version, which cannot archive. ", result.Complaint,
+        Assert.Contains($"no member archives: {endpoint} is Go's etcd, which cannot archive. ", result.Complaint,
             StringComparison.Ordinal);
     }
 

@@ -16,7 +16,7 @@ public sealed class EncryptionTests(RealEtcdFixture go) : IDisposable
     {
         ToolResult result = await Tool.RunAsync("encryption", "status", "--endpoints", (await go.ServerAsync()).Endpoint);
         Assert.Equal(1, result.Code);
-        Assert.EndsWith(": runs Go's etcd or an older version, which cannot encrypt\n", result.Output, StringComparison.Ordinal);
+        Assert.EndsWith(": runs Go's etcd, which cannot encrypt\n", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]

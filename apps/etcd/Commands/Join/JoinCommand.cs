@@ -165,6 +165,7 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             Name = plan.Name,
             PeerUrls = { Folder.PeerUrl },
             Attempt = ByteString.CopyFromUtf8(attempt),
+            // Members of sharp.7 need these two.
             TakesFiles = true,
             CanSeal = true,
             AuthorityVersion = ClusterAuthority.Version,

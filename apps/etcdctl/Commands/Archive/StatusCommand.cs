@@ -81,7 +81,7 @@ internal static class StatusCommand
         if (replies.Select(static reply => reply.Failure).FirstOrDefault(static failure => failure is not null) is { } first)
             return first;
         IEnumerable<string> reasons = replies.Select(static reply => reply.Status is null
-            ? $"{reply.Endpoint} is Go's etcd or an older version, which cannot archive"
+            ? $"{reply.Endpoint} is Go's etcd, which cannot archive"
             : $"{reply.Endpoint} runs without --archive-url");
         return new ExitException(
             ExitCode.Error,

@@ -45,7 +45,7 @@ internal static class UnfenceCommand
         catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
         {
             throw new ExitException(
-                ExitCode.Error, "this endpoint is Go's etcd or an older version, which knows no fence; give --endpoints a fenced member");
+                ExitCode.Error, "this endpoint is Go's etcd, which knows no fence; give --endpoints a fenced member");
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed record MemberEncryption(ulong Id, string Name, string Endpoint, 
     public string Summary => $"{Name}: " + State switch
     {
         EncryptionState.Unreachable => $"unreachable: {Failure}",
-        EncryptionState.Unsupported => "runs Go's etcd or an older version, which cannot encrypt",
+        EncryptionState.Unsupported => "runs Go's etcd, which cannot encrypt",
         EncryptionState.Off => "off; start it with --encryption-key",
         EncryptionState.Failing => "failing",
         EncryptionState.Rewriting => $"rewriting, {Plural.Of(FilesLeft, "file")} left",

@@ -30,6 +30,7 @@ internal sealed class MemberFiles
         _member = member;
         _folder = plan.InstallDirectory ?? writtenFolder;
         _dataDirectory = DataDirectoryOf(plan, writtenFolder);
+        // Stored by sharp.2: folders with one CA for members and clients.
         _hasPeerAuthority = hasPeerAuthority;
     }
 
@@ -50,6 +51,7 @@ internal sealed class MemberFiles
             throw new PkiException(unreadable.Message, "correct that file, which says where the member's data is");
         }
         string? written = variables.GetValueOrDefault("ETCD_DATA_DIR");
+        // Stored by sharp.2: folders with a unit of their own, whose data is in /var/lib/etcd.
         bool isOlder = written is null ? File.Exists(Path.Combine(writtenFolder, OwnUnitName)) : written == OwnUnitDataDirectory;
         return isOlder ? OwnUnitDataDirectory : PackagedDataDirectory;
     }

@@ -117,7 +117,7 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
     {
         foreach ((string name, User user) in auth.Users.Where(static user => user.Value.Options is not { NoPassword: true }))
         {
-            // The set-up of an earlier release has no hashes.
+            // Stored by sharp.7: a set-up without hashes.
             ByteString last = own?.PasswordHashes.GetValueOrDefault(name) ?? user.Password;
             ByteString other = successor?.PasswordHashes.GetValueOrDefault(name) ?? last;
             if (other != last && other != user.Password)

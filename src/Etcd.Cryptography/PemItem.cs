@@ -53,6 +53,9 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
         return blocks;
     }
 
+    /// <summary>A block as text: 64 characters per line, a newline at the end.</summary>
+    public static string Write(string label, ReadOnlySpan<byte> bytes) => PemEncoding.WriteString(label, bytes) + "\n";
+
     /// <summary>Finds two blocks without a line break between them, as <c>cat</c> joins files that lack their last one.</summary>
     /// <returns>Null, or words that continue a sentence about the file.</returns>
     public static string? DescribeJoined(ReadOnlySpan<char> text) => text.IndexOf(Dashes + Begin) is var at and >= 0

@@ -9,7 +9,6 @@ using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Tls.Material;
 
 namespace Etcd.Tls;
@@ -188,7 +187,7 @@ public sealed class SelfSignedFiles
     {
         DateTime end = now.AddDays(Math.Min((double)_years * DaysPerYear, (s_latestEnd - now).TotalDays));
         _log.Warn("automatically generate certificates", ("certificate-validity-bound-not-after", CertificateDates.Format(end)));
-        string pem = PemBlock.Write("CERTIFICATE", Sign(key, _hosts, new DateTimeOffset(now), new DateTimeOffset(end)));
+        string pem = PemItem.Write("CERTIFICATE", Sign(key, _hosts, new DateTimeOffset(now), new DateTimeOffset(end)));
         Write(CertFile, pem, CertMode);
         _log.Info("created cert file", ("path", CertFile));
         return new Dated(pem, now, end);

@@ -1,7 +1,7 @@
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Pem;
 using Etcd.TestKit;
 
 namespace Etcd.Pki.Tests;
@@ -21,9 +21,9 @@ public sealed class CertificateContainerTests
         using TestPki root = new("root"), middle = new("middle", root);
         string written = RealTool.Run(
             RealTool.Require("openssl", "openssl"), ["crl2pkcs7", "-nocrl", "-certfile", middle.CaFile, "-certfile", root.CaFile]).Output;
-        byte[] der = PemBlock.ReadAll(written).Single().Bytes;
+        byte[] der = PemItem.ReadAll(written).Single().Bytes;
         string text = label is null ? Convert.ToBase64String(der, Base64FormattingOptions.InsertLineBreaks)
-            : PemBlock.Write("X", der).Replace(" X-----", $" {label}-----", StringComparison.Ordinal);
+            : PemItem.Write("X", der).Replace(" X-----", $" {label}-----", StringComparison.Ordinal);
 
         IEnumerable<string> subjects = CertificateReader.ReadAny(Encoding.ASCII.GetBytes(text.ReplaceLineEndings("\r\n")), password: null)
             .Select(static certificate => certificate.Subject);

@@ -3,7 +3,6 @@ using Cfssl.Commands;
 using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
@@ -122,7 +121,7 @@ internal sealed class GeneratorEndpoints(ApiServices services, SignEndpoints? si
 #pragma warning disable CA5350 // Fingerprints for people to compare; the API has always had these three.
     private static void WriteSum(GoJsonWriter json, string name, string pem)
     {
-        byte[] der = PemBlock.ReadAll(pem)[0].Bytes;
+        byte[] der = PemItem.ReadAll(pem)[0].Bytes;
         json.Name(name).BeginObject()
             .Member("md5", Convert.ToHexString(Digest.Md5(der)))
             .Member("sha-1", Convert.ToHexString(SHA1.HashData(der)))

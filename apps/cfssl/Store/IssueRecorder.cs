@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Pem;
+using Etcd.Cryptography;
 using Etcd.Pki.Signing;
 
 namespace Cfssl.Store;
@@ -17,7 +17,7 @@ internal static class IssueRecorder
             Reason: 0,
             new DateTimeOffset(certificate.NotAfter.ToUniversalTime()),
             RevokedAt: default,
-            PemBlock.Write("CERTIFICATE", certificate.RawData)));
+            PemItem.Write("CERTIFICATE", certificate.RawData)));
 
     public static string AuthorityKeyIdOf(X509Certificate2 certificate) => Convert.ToHexStringLower(KeyIdentifiers.AuthorityOf(certificate));
 

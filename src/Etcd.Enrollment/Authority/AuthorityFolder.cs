@@ -1,10 +1,10 @@
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -127,15 +127,15 @@ internal static class AuthorityFolder
         return new Bridge(Read(Path.Combine(folder, CrossFile)), kept) { Spare = Read(Path.Combine(folder, SpareFile)) };
 
         string Read(string file) => ClusterAuthority.CheckedCertificates(
-            PemBlock.ReadAll(files.Exists(file) ? files.ReadText(file) : "")
-                .Select(static block => PemBlock.Write(block.Label, block.Bytes)));
+            PemItem.ReadAll(files.Exists(file) ? files.ReadText(file) : "")
+                .Select(static block => PemItem.Write(block.Label, block.Bytes)));
     }
 
     private static Ca ReadClientCa(ManagedFiles files, string folder)
     {
         (Ca ca, string company) = (ReadCa(files, ClientPath(folder)), Path.Combine(folder, CompanyFile));
         return !files.Exists(company) ? ca
-            : PemBlock.ReadAll(files.ReadText(company)) is [_, ..] chain ? ca.Under(chain)
+            : PemItem.ReadAll(files.ReadText(company)) is [_, ..] chain ? ca.Under(chain)
             : throw new PkiException($"{company} is not in PEM form");
     }
 
@@ -143,8 +143,8 @@ internal static class AuthorityFolder
         new Ca(ReadPem(files, path.Certificate), ReadPem(files, path.Key)).Checked();
 
     // The last block: OpenSSL puts a curve's parameters before a key.
-    private static string ReadPem(ManagedFiles files, string file) => PemBlock.ReadAll(files.ReadSecretText(file)) is [.., var block]
-        ? PemBlock.Write(block.Label, block.Bytes)
+    private static string ReadPem(ManagedFiles files, string file) => PemItem.ReadAll(files.ReadSecretText(file)) is [.., var block]
+        ? PemItem.Write(block.Label, block.Bytes)
         : throw new PkiException($"{file} is not in PEM form");
 
     private static void WriteCa(ManagedFiles files, PairPath path, Ca ca)

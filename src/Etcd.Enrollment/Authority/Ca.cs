@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
@@ -93,9 +93,9 @@ public sealed record Ca(string CertificatePem, string KeyPem)
 
     /// <param name="chain">As it was stored; empty for none.</param>
     /// <exception cref="PkiException">The chain is cut off, or is that of another CA.</exception>
-    internal Ca Under(IEnumerable<PemBlock> chain)
+    internal Ca Under(IEnumerable<PemItem> chain)
     {
-        var company = new CompanyChain(string.Concat(chain.Select(static block => PemBlock.Write("CERTIFICATE", block.Bytes))));
+        var company = new CompanyChain(string.Concat(chain.Select(static block => PemItem.Write("CERTIFICATE", block.Bytes))));
         return company.Pem.Length == 0 ? this
             : company.Certificates is [var first, .., var root] && Is(first) && CompanyChain.IsRoot(root)
                 ? this with { Company = company }

@@ -1,11 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 
@@ -91,9 +91,9 @@ public sealed record ClusterAuthority
             throw new PkiException($"its format has version {version}, and this release reads up to version {Version}");
         bool awaits = rest is [RequestStep];
         int step = awaits ? 1 : rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1, inSets = step == 0 ? 4 : 8;
-        ILookup<string, PemBlock> parts = PemBlock.ReadAll(text)
+        ILookup<string, PemItem> parts = PemItem.ReadAll(text)
             .ToLookup(static block => block.Label is CompanyLabel or NextCompanyLabel or SpareLabel ? block.Label : "");
-        string[] blocks = [.. parts[""].Select(static block => PemBlock.Write(block.Label, block.Bytes))];
+        string[] blocks = [.. parts[""].Select(static block => PemItem.Write(block.Label, block.Bytes))];
         string found = text.TrimEnd().EndsWith($"\n{LastLine.TrimEnd()}", StringComparison.Ordinal) ? "4"
             : awaits || parts.Count > 1 ? "3" : blocks.Length > inSets ? "2" : "1";
         if (step < 0 || blocks.Length < inSets || found != version)
@@ -101,7 +101,7 @@ public sealed record ClusterAuthority
         bool hasKept = blocks.Length >= inSets + 2 && blocks[^1].Contains("PRIVATE KEY", StringComparison.Ordinal);
         var bridge = new Bridge(CheckedCertificates(blocks[inSets..^(hasKept ? 2 : 0)]), hasKept ? CaAt(blocks.Length - 2) : null)
         {
-            Spare = CheckedCertificates(parts[SpareLabel].Select(static block => PemBlock.Write("CERTIFICATE", block.Bytes))),
+            Spare = CheckedCertificates(parts[SpareLabel].Select(static block => PemItem.Write("CERTIFICATE", block.Bytes))),
         };
         return new ClusterAuthority(SetAt(0), step == 0 ? null : SetAt(4), (RotationStep)step) { Bridge = bridge, AwaitsCompany = awaits };
 
@@ -135,7 +135,7 @@ public sealed record ClusterAuthority
             + Labelled(Bridge.Spare, SpareLabel) + (version >= 4 ? LastLine : "");
 
         static string Labelled(string? pem, string label) =>
-            string.Concat(PemBlock.ReadAll(pem ?? "").Select(block => PemBlock.Write(label, block.Bytes)));
+            string.Concat(PemItem.ReadAll(pem ?? "").Select(block => PemItem.Write(label, block.Bytes)));
     }
 
     /// <summary>The company's chain for a certificate of that kind; null if there is none, or it has expired.</summary>

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
@@ -28,7 +28,7 @@ public sealed record CompanyChain(string Pem)
 
     internal bool HasNameConstraints => Certificates.Any(static link => link.Extensions[NameConstraints.Oid] is not null);
 
-    private string[] Blocks => [.. PemBlock.ReadAll(Pem).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
+    private string[] Blocks => [.. PemItem.ReadAll(Pem).Select(static block => PemItem.Write(block.Label, block.Bytes))];
 
     /// <summary>The hosts that its name constraints forbid. A client rejects a certificate that has even one of them.</summary>
     internal string[] FindForbidden(Ca ca, IEnumerable<string> hosts)

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
@@ -49,7 +49,7 @@ internal static class CompanyRequest
         if (!given.Any(CompanyChain.IsRoot))
             throw new PkiException("the company's root is missing", "name it too: --ca-certificate SIGNED.pem,ROOT.pem");
         X509Certificate2[] path = ChoosePath(ca, signed, [.. given, .. present?.Certificates.TakeLast(1) ?? []], now);
-        var chain = new CompanyChain(string.Concat(path.Select(static link => PemBlock.Write("CERTIFICATE", link.RawData))));
+        var chain = new CompanyChain(string.Concat(path.Select(static link => PemItem.Write("CERTIFICATE", link.RawData))));
         if (chain.FindForbidden(ca, hosts.Distinct()) is [_, ..] forbidden)
         {
             throw new PkiException(

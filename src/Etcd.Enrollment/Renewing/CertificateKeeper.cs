@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
@@ -8,7 +9,6 @@ using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Server.Workers;
 
 namespace Etcd.Enrollment.Renewing;
@@ -172,7 +172,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
         ClusterAuthority authority = AuthorityFolder.Read(folder, files.Files);
         if (authority == _authority || !files.Files.Exists(files.PeerTrustFile))
             return authority;
-        byte[][] trusted = [.. PemBlock.ReadAll(files.Files.ReadText(files.PeerTrustFile)).Select(static block => block.Bytes)];
+        byte[][] trusted = [.. PemItem.ReadAll(files.Files.ReadText(files.PeerTrustFile)).Select(static block => block.Bytes)];
         return trusted.Length == 0 || authority.Trusted.Any(set => trusted.Any(set.Peer.Is))
             ? authority
             : throw new PkiException(

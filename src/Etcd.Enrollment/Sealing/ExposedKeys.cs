@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Enrollment.Sealing;
 
@@ -27,7 +27,7 @@ internal sealed class ExposedKeys(ManagedFiles files, string folder)
     private IEnumerable<string> HashKeysIn(string keyFile)
     {
         byte[] content = files.ReadSecret(keyFile);
-        return PemBlock.ReadAll(TextFile.DecodePem(content))
+        return PemItem.ReadAll(TextFile.DecodePem(content))
             .Where(static block => block.Label.EndsWith("PRIVATE KEY", StringComparison.Ordinal)).Select(static block => block.Bytes)
             .DefaultIfEmpty(content).Select(static key => Convert.ToHexStringLower(SHA256.HashData(key)));
     }

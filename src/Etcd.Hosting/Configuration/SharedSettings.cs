@@ -1,8 +1,8 @@
+using Etcd.Cryptography;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration.FlagTables;
-using Etcd.Pki.Pem;
 using Etcd.Settings;
 using Google.Protobuf;
 
@@ -84,9 +84,9 @@ internal static class SharedSettings
     /// <summary>A revocation list may share its file with the key that signs it.</summary>
     private static ByteString WithoutPrivateKeys(byte[] content) =>
         TextFile.DecodePem(content) is var text && text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
-            ? ByteString.CopyFromUtf8(string.Concat(PemBlock.ReadAll(text)
+            ? ByteString.CopyFromUtf8(string.Concat(PemItem.ReadAll(text)
                 .Where(static block => !block.Label.Contains("PRIVATE", StringComparison.Ordinal))
-                .Select(static block => PemBlock.Write(block.Label, block.Bytes))))
+                .Select(static block => PemItem.Write(block.Label, block.Bytes))))
             : ByteString.CopyFrom(content);
 
     /// <returns>Null for a credential of systemd, which each machine gets in its own way.</returns>

@@ -1,8 +1,8 @@
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Hosting.Security;
 
@@ -54,7 +54,7 @@ internal sealed class ScannedFile
 
     /// <param name="block">A PEM block, from its label on.</param>
     private static bool IsUsableKey(string block) => block.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
-        && (!KeyProtection.IsEncrypted(block) || PemBlock.ReadAll($"-----BEGIN {block}").Any(HasEmptyPassword));
+        && (!KeyProtection.IsEncrypted(block) || PemItem.ReadAll($"-----BEGIN {block}").Any(HasEmptyPassword));
 
-    private static bool HasEmptyPassword(PemBlock key) => EncryptedPkcs8.Decrypt(key.Bytes, ""u8) is not null;
+    private static bool HasEmptyPassword(PemItem key) => EncryptedPkcs8.Decrypt(key.Bytes, ""u8) is not null;
 }

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Bundles;
@@ -24,7 +24,7 @@ public sealed record Bundle(IReadOnlyList<X509Certificate2> Chain, X509Certifica
         (string keyType, int keyBits) = DescribeKey();
         (IReadOnlyList<string>? ocspUrls, bool hasCrl) = DescribeRevocation();
         json.BeginObject()
-            .Member("bundle", string.Concat(Chain.Select(static certificate => PemBlock.Write("CERTIFICATE", certificate.RawData))).TrimEnd())
+            .Member("bundle", string.Concat(Chain.Select(static certificate => PemItem.Write("CERTIFICATE", certificate.RawData))).TrimEnd())
             .Name("crl_support").Boolean(hasCrl)
             .Member("crt", ToPem(Certificate))
             .Member("expires", CertificateDescription.FormatTime(Chain.Min(static certificate => certificate.NotAfter)))
@@ -43,7 +43,7 @@ public sealed record Bundle(IReadOnlyList<X509Certificate2> Chain, X509Certifica
         json.Member("subject", Slashed(Certificate.SubjectName)).EndObject();
     }
 
-    private static string ToPem(X509Certificate2 certificate) => PemBlock.Write("CERTIFICATE", certificate.RawData).TrimEnd();
+    private static string ToPem(X509Certificate2 certificate) => PemItem.Write("CERTIFICATE", certificate.RawData).TrimEnd();
 
     private (string Type, int Bits) DescribeKey() => KeySpec.Of(Certificate.PublicKey) switch
     {

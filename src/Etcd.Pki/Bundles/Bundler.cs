@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Networking.Dialling;
 using Etcd.Pki.Errors;
@@ -7,7 +8,6 @@ using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
@@ -230,7 +230,7 @@ public sealed class Bundler
             string name = StashName(certificate);
             try
             {
-                byte[] pem = System.Text.Encoding.ASCII.GetBytes(PemBlock.Write("CERTIFICATE", certificate.RawData));
+                byte[] pem = System.Text.Encoding.ASCII.GetBytes(PemItem.Write("CERTIFICATE", certificate.RawData));
                 AtomicFile.Write(Path.Combine(_stashDirectory, name), pem, AtomicFile.PublicMode);
                 _log.Info($"stashed new intermediate {name}");
             }

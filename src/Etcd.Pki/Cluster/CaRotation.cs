@@ -86,10 +86,6 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
     /// <exception cref="PkiException">A file cannot be read or written.</exception>
     public IReadOnlyList<SetupAction> TrustBoth(KeySpec key, TimeSpan life) => Begin(peersOnly: false, key, life);
 
-    /// <summary>As <see cref="TrustBoth"/>, for the CA of the peers alone. Clients are not affected.</summary>
-    /// <exception cref="PkiException">A file cannot be read or written.</exception>
-    public IReadOnlyList<SetupAction> TrustNewPeerAuthority(KeySpec key, TimeSpan life) => Begin(peersOnly: true, key, life);
-
     /// <summary>Whether the rotation replaces a CA with one of ML-DSA that had another type.</summary>
     /// <param name="key">Of a rotation that is about to begin; null for the one that is under way.</param>
     internal bool BringsMlDsa(KeySpec? key)

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Signing;
 
@@ -32,7 +32,7 @@ internal static class ClusterCertificates
             NotBefore = notBefore,
             NotAfter = notAfter,
         };
-        return PemBlock.Write("CERTIFICATE", template.Sign(ca, caKey));
+        return PemItem.Write("CERTIFICATE", template.Sign(ca, caKey));
     }
 
     /// <param name="signsCas">False for a CA that may issue leaves only.</param>
@@ -49,7 +49,7 @@ internal static class ClusterCertificates
             NotBefore = notBefore,
             NotAfter = notAfter,
         };
-        return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+        return PemItem.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 
     /// <summary>A root with the exact name and key id of an intermediate CA, so that what the key signs verifies under both.</summary>
@@ -67,7 +67,7 @@ internal static class ClusterCertificates
             NotAfter = notAfter,
         };
         template.ExtraExtensions.AddRange([.. intermediate.Extensions.OfType<X509SubjectKeyIdentifierExtension>(), .. more]);
-        return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+        return PemItem.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 
     internal sealed record Leaf(PublicKey Key, EtcdRole Role, SubjectName Subject, AlternativeNames Names);

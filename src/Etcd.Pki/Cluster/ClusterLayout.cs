@@ -85,10 +85,6 @@ public sealed class ClusterLayout(string directory)
             AtomicFile.RemoveLeftovers(folder);
     }
 
-    /// <summary>Every certificate of members and clients.</summary>
-    public IEnumerable<PairPath> IssuedPairs() =>
-        [.. FindMembers().SelectMany(member => new[] { Server(member), Peer(member) }), .. Clients()];
-
     /// <summary>Empty if there are none.</summary>
     internal string ReadCrossCertificates() => File.Exists(CrossFile) ? InputFile.ReadText(CrossFile) : "";
 

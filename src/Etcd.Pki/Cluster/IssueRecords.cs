@@ -1,12 +1,12 @@
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Revocation;
 
 namespace Etcd.Pki.Cluster;
@@ -82,7 +82,7 @@ internal sealed class IssueRecords(ClusterLayout layout)
         if (all.Length == known.Count)
             return;
         ClusterSetup.CreateFolder(Path.GetDirectoryName(file)!);
-        string pem = string.Concat(all.Select(static certificate => PemBlock.Write("CERTIFICATE", certificate.RawData)));
+        string pem = string.Concat(all.Select(static certificate => PemItem.Write("CERTIFICATE", certificate.RawData)));
         AtomicFile.Write(file, Encoding.ASCII.GetBytes(pem), AtomicFile.PublicMode);
     }
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Cluster;
 
@@ -18,7 +18,7 @@ internal static class TrustedFiles
     public static string Bundle(params PairPath[] authorities) => string.Concat(authorities
         .Where(static authority => File.Exists(authority.Certificate))
         .Select(static authority =>
-            PemBlock.Write("CERTIFICATE", CertificateReader.ReadOne(InputFile.ReadText(authority.Certificate)).RawData)));
+            PemItem.Write("CERTIFICATE", CertificateReader.ReadOne(InputFile.ReadText(authority.Certificate)).RawData)));
 
     public static IEnumerable<SetupAction> WriteForMember(ClusterLayout layout, string member, string main, string peer, bool hasPeerFile)
     {

@@ -3,13 +3,13 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
@@ -57,7 +57,7 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
             IsCa = true,
             SignatureHash = HashAlgorithmName.SHA256,
         };
-        string certificate = PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+        string certificate = PemItem.Write("CERTIFICATE", template.Sign(issuer: null, key));
         AtomicFile.WriteNew(CaKeyFile, Encrypt(key, passphrase), OwnerReads, isForced: false);
         AtomicFile.WriteNew(SerialFile, Encoding.ASCII.GetBytes(FirstHostSerial.ToString(CultureInfo.InvariantCulture)), OwnerReads, isForced: false);
         AtomicFile.WriteNew(CaFile, Encoding.ASCII.GetBytes(certificate), AllRead, isForced: false);
@@ -121,7 +121,7 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
             AlternativeNames = csr.AlternativeNames,
             SignatureHash = HashAlgorithmName.SHA256,
         };
-        string certificate = PemBlock.Write("CERTIFICATE", template.Sign(ca, key));
+        string certificate = PemItem.Write("CERTIFICATE", template.Sign(ca, key));
         // The counter moves first: an interruption may waste a number, it must not use one twice.
         AtomicFile.WriteReadOnly(SerialFile, Encoding.ASCII.GetBytes((serial + 1).ToString(CultureInfo.InvariantCulture)), OwnerReads);
         AtomicFile.WriteNew(HostFile(name, "crt"), Encoding.ASCII.GetBytes(certificate), AllRead, isForced: false);

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 
@@ -30,7 +30,7 @@ public static class CertificateDescription
             .Member("sigalg", SignatureAlgorithms.NameOf(certificate.SignatureAlgorithm.Value))
             .Member("authority_key_id", FormatKeyId(KeyIdentifiers.AuthorityOf(certificate)))
             .Member("subject_key_id", FormatKeyId(KeyIdentifiers.SubjectOf(certificate)))
-            .Member("pem", PemBlock.Write("CERTIFICATE", certificate.RawData))
+            .Member("pem", PemItem.Write("CERTIFICATE", certificate.RawData))
             .EndObject();
     }
 

@@ -6,7 +6,6 @@ using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Inspection;
 
@@ -17,7 +16,7 @@ public static class CertificateReader
     /// <exception cref="PkiException">1002 no PEM, 1003 no certificate in it or more than one object.</exception>
     public static X509Certificate2 ReadOne(ReadOnlySpan<char> pem)
     {
-        if (!PemBlock.TryRead(pem, out PemBlock? block, out ReadOnlySpan<char> rest))
+        if (!PemItem.TryRead(pem, out PemItem? block, out ReadOnlySpan<char> rest))
             throw NoneIn(pem);
         X509Certificate2 certificate = Load(block);
         if (rest.Trim().IsEmpty)
@@ -37,7 +36,7 @@ public static class CertificateReader
 
     /// <summary>As <see cref="ReadAll"/>, but there may be none.</summary>
     internal static X509Certificate2[] FindAll(ReadOnlySpan<char> pem) =>
-        [.. PemBlock.ReadAll(pem).Where(IsCertificate).Select(Load)];
+        [.. PemItem.ReadAll(pem).Where(IsCertificate).Select(Load)];
 
     /// <summary>Reads one certificate and looks at every part of it that we use: the framework would find damage only when asked.</summary>
     /// <exception cref="PkiException">1003: the bytes are not a certificate, or a part of it is broken.</exception>
@@ -56,7 +55,7 @@ public static class CertificateReader
         if (text.Contains("-----BEGIN ", StringComparison.Ordinal))
         {
             // Microsoft's CA writes PKCS#7 under the label CERTIFICATE, so the bytes decide.
-            X509Certificate2[] found = [.. PemBlock.ReadAll(text).SelectMany(static block =>
+            X509Certificate2[] found = [.. PemItem.ReadAll(text).SelectMany(static block =>
                 TryReadSignedData(block.Bytes) ?? (IsCertificate(block) ? [Load(block)] : []))];
             return found.Length > 0 ? found : throw NoneIn(text);
         }
@@ -88,7 +87,7 @@ public static class CertificateReader
         return PemItem.DescribeJoined(pem) is { } joined ? error.WithCure($"the file {joined}: {PemItem.JoinedFix}") : error;
     }
 
-    private static bool IsCertificate(PemBlock block) => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal);
+    private static bool IsCertificate(PemItem block) => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal);
 
     /// <summary>The certificates of a PKCS#7 container (RFC 2315 §9.1); null if the bytes are not one.</summary>
     private static List<X509Certificate2>? TryReadSignedData(byte[] der)
@@ -113,7 +112,7 @@ public static class CertificateReader
         }
     }
 
-    private static X509Certificate2 Load(PemBlock block)
+    private static X509Certificate2 Load(PemItem block)
     {
         try
         {

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Etcd.Pki.Pem;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Keys;
@@ -13,7 +13,7 @@ internal static class LegacyPemCipher
     private const int SaltBytes = 8;
 
     /// <exception cref="PkiException">2003: unknown cipher, damaged header or wrong password.</exception>
-    public static byte[] Decrypt(PemBlock block, string password)
+    public static byte[] Decrypt(PemItem block, string password)
     {
         if (!block.Headers.TryGetValue("DEK-Info", out string? info) || info.Split(',') is not [var cipherName, var ivHex])
             throw Failed("the PEM header DEK-Info is missing or damaged");

@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
@@ -94,9 +93,9 @@ public sealed class PrivateKey : IDisposable
         {
             return Key switch
             {
-                RSA rsa => PemBlock.Write("RSA PRIVATE KEY", rsa.ExportRSAPrivateKey()),
-                ECDsa ecdsa => PemBlock.Write("EC PRIVATE KEY", ecdsa.ExportECPrivateKey()),
-                _ => PemBlock.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey()),
+                RSA rsa => PemItem.Write("RSA PRIVATE KEY", rsa.ExportRSAPrivateKey()),
+                ECDsa ecdsa => PemItem.Write("EC PRIVATE KEY", ecdsa.ExportECPrivateKey()),
+                _ => PemItem.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey()),
             };
         }
         catch (CryptographicException)
@@ -108,7 +107,7 @@ public sealed class PrivateKey : IDisposable
     internal static PrivateKey Wrap(AsymmetricAlgorithm key) => new(key);
 
     /// <summary>For a key that goes to a client: Java reads no other form.</summary>
-    internal string ToPkcs8Pem() => PemBlock.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey());
+    internal string ToPkcs8Pem() => PemItem.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey());
 
     /// <summary>The certificate together with this key, usable for TLS.</summary>
     /// <exception cref="PkiException">The key is Ed25519 or ML-DSA, which the framework's certificates cannot hold.</exception>

@@ -3,7 +3,6 @@ using System.Text;
 using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
@@ -25,7 +24,7 @@ public static class PrivateKeyReader
         {
             if (password is null)
                 throw NeedsPassword();
-            return ReadDer(LegacyPemCipher.Decrypt(new PemBlock(block), password));
+            return ReadDer(LegacyPemCipher.Decrypt(block, password));
         }
         if (block.Label == EncryptedPkcs8.PemLabel)
             return ReadEncryptedPkcs8(block.Bytes, password);

@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Pki.Managed;
@@ -75,7 +75,7 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
     {
         string lineage = CaNames.LineageOf(CertificateReader.ReadAll(trusted)[0]);
         return string.Concat(CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage)
-            .Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)).Where(pem => !trusted.Contains(pem, StringComparison.Ordinal)));
+            .Select(static ca => PemItem.Write("CERTIFICATE", ca.RawData)).Where(pem => !trusted.Contains(pem, StringComparison.Ordinal)));
     }
 
     private static bool IsIssuer(X509Certificate2 ca, X509Certificate2 own) => CaReference.ToIssuerOf(own).Fits(CaReference.To(ca));

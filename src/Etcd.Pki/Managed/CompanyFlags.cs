@@ -1,10 +1,10 @@
 using System.Text;
 using Etcd.Cli;
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Managed;
 
@@ -51,7 +51,7 @@ internal sealed record CompanyFlags(string RequestFile, string Certificates)
         try
         {
             return string.Concat(
-                CertificateReader.ReadAny(content, password: null).Select(static one => PemBlock.Write("CERTIFICATE", one.RawData)));
+                CertificateReader.ReadAny(content, password: null).Select(static one => PemItem.Write("CERTIFICATE", one.RawData)));
         }
         catch (PkiException failure)
         {

@@ -1,10 +1,10 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Requests;
@@ -44,7 +44,7 @@ public static class CsrBuilder
         {
             byte[] csr = CreateDer(request, key);
             log.Info("encoded CSR");
-            return PemBlock.Write("CERTIFICATE REQUEST", csr);
+            return PemItem.Write("CERTIFICATE REQUEST", csr);
         }
         catch (PkiException error)
         {

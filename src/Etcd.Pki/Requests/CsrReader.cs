@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Requests;
 
@@ -29,7 +29,7 @@ public static class CsrReader
     /// <exception cref="PkiException">9002 no PEM, 9300 another kind of block or a signature that does not fit, 9003 no CSR in it.</exception>
     public static Csr Read(ReadOnlySpan<char> pem)
     {
-        if (!PemBlock.TryRead(pem, out PemBlock? block, out _))
+        if (!PemItem.TryRead(pem, out PemItem? block, out _))
             throw NoPem();
         if (block.Label is not ("CERTIFICATE REQUEST" or "NEW CERTIFICATE REQUEST"))
             throw new PkiException(PkiErrorCategory.Csr, PkiReason.BadRequest, "not a csr", $"the file holds a {block.Label}, not a CSR");
@@ -40,7 +40,7 @@ public static class CsrReader
     /// <exception cref="PkiException">9002 or 9003.</exception>
     public static Csr ReadForDisplay(ReadOnlySpan<char> pem)
     {
-        if (!PemBlock.TryRead(pem, out PemBlock? block, out _))
+        if (!PemItem.TryRead(pem, out PemItem? block, out _))
             throw NoPem();
         return ReadDer(block.Bytes, isSignatureChecked: false);
     }

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Signing;
 
 namespace Etcd.Pki.Rotating;
@@ -18,18 +18,18 @@ internal static class CrossCertificates
 
     /// <summary>Go applies the path length of a trusted CA, too, so one that has a limit may not do.</summary>
     /// <param name="earlier">Those that lead to <paramref name="ca"/>.</param>
-    public static bool CanExtend(string earlier, X509Certificate2 ca) => !HasPathLimit(ca) && PemBlock.ReadAll(earlier).Count < Most;
+    public static bool CanExtend(string earlier, X509Certificate2 ca) => !HasPathLimit(ca) && PemItem.ReadAll(earlier).Count < Most;
 
     /// <summary>As many of the newest as leave room for one more.</summary>
     public static string Extendable(string chain) =>
-        string.Concat(PemBlock.ReadAll(chain).Take(Most - 1).Select(static block => PemBlock.Write(block.Label, block.Bytes)));
+        string.Concat(PemItem.ReadAll(chain).Take(Most - 1).Select(static block => PemItem.Write(block.Label, block.Bytes)));
 
     public static bool HasPathLimit(X509Certificate2 ca) =>
         ca.Extensions.OfType<X509BasicConstraintsExtension>().Any(static limit => limit.HasPathLengthConstraint);
 
     /// <summary>It is valid for as long as the old CA, and vouches for servers only.</summary>
     public static string Sign(X509Certificate2 successor, X509Certificate2 old, PrivateKey oldKey) =>
-        PemBlock.Write("CERTIFICATE", TemplateFor(successor, old).Sign(old, oldKey));
+        PemItem.Write("CERTIFICATE", TemplateFor(successor, old).Sign(old, oldKey));
 
     /// <summary>The same for the root of the successor's company. It keeps the limits and the end of that root.</summary>
     public static string SignRoot(X509Certificate2 root, X509Certificate2 old, PrivateKey oldKey)
@@ -39,25 +39,25 @@ internal static class CrossCertificates
         template.MaxPathLength = root.Extensions.OfType<X509BasicConstraintsExtension>()
             .FirstOrDefault(static limit => limit.HasPathLengthConstraint)?.PathLengthConstraint;
         template.ExtraExtensions.AddRange(root.Extensions.Where(static one => one.Oid?.Value == NameConstraints.Oid));
-        return PemBlock.Write("CERTIFICATE", template.Sign(old, oldKey));
+        return PemItem.Write("CERTIFICATE", template.Sign(old, oldKey));
     }
 
     /// <summary>Those that lead from a CA back to its predecessors, up to the first that has expired.</summary>
     public static string ChainOf(X509Certificate2 ca, string all, DateTimeOffset now)
     {
         (string chain, CaReference? wanted) = ("", null);
-        foreach (PemBlock block in PemBlock.ReadAll(all))
+        foreach (PemItem block in PemItem.ReadAll(all))
         {
             using X509Certificate2 link = CertificateReader.ReadDer(block.Bytes);
             if ((wanted?.Fits(CaReference.To(link)) ?? CaReference.IsSameCa(link, ca)) && now <= new DateTimeOffset(link.NotAfter))
-                (chain, wanted) = (chain + PemBlock.Write(block.Label, block.Bytes), CaReference.ToIssuerOf(link));
+                (chain, wanted) = (chain + PemItem.Write(block.Label, block.Bytes), CaReference.ToIssuerOf(link));
         }
         return chain;
     }
 
     /// <summary>A certificate file's first certificate, and the rest.</summary>
     public static (string Leaf, string Chain) Split(string text) =>
-        PemBlock.ReadAll(text).Select(static block => PemBlock.Write(block.Label, block.Bytes)).ToArray() is [var leaf, .. var rest]
+        PemItem.ReadAll(text).Select(static block => PemItem.Write(block.Label, block.Bytes)).ToArray() is [var leaf, .. var rest]
             ? (leaf, string.Concat(rest))
             : ("", "");
 

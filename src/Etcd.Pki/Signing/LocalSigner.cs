@@ -1,10 +1,10 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
@@ -78,13 +78,13 @@ public sealed class LocalSigner : ISigner, IDisposable
             using X509Certificate2 certificate = X509CertificateLoader.LoadCertificate(der);
             onIssued(certificate, request);
         }
-        return PemBlock.Write("CERTIFICATE", der);
+        return PemItem.Write("CERTIFICATE", der);
     }
 
     public Task<SignerInfo> DescribeAsync(string label, string profile, CancellationToken cancellation)
     {
         SigningProfile selected = Policy.Select(profile);
-        string pem = _ca is null ? "" : PemBlock.Write("CERTIFICATE", _ca.RawData).TrimEnd();
+        string pem = _ca is null ? "" : PemItem.Write("CERTIFICATE", _ca.RawData).TrimEnd();
         return Task.FromResult(new SignerInfo(pem, selected.Usages, selected.ExpiryText));
     }
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 
@@ -49,6 +49,6 @@ public static class SelfSigner
         // Basic constraints come from the profile, names were read above; what else the request asks for is taken as it is: nobody but the
         // owner of the key trusts it.
         template.ExtraExtensions.AddRange(csr.Extensions.Where(static extension => extension.Oid?.Value is not (AlternativeNames.Oid or BasicConstraintsOid)));
-        return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+        return PemItem.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 }

@@ -255,7 +255,8 @@ public sealed class CaRotationTests : IDisposable
         foreach (string file in layout.TrustFiles().Concat(layout.FindMembers().Select(layout.PeerTrustFile)))
         {
             IReadOnlyList<X509Certificate2> trusted = CertificateReader.ReadAll(File.ReadAllText(file));
-            foreach (PairPath pair in layout.IssuedPairs())
+            foreach (PairPath pair in layout.FindMembers().SelectMany(member => new[] { layout.Server(member), layout.Peer(member) })
+                .Concat(layout.Clients()))
             {
                 bool isPeer = pair.BasePath.EndsWith("/peer", StringComparison.Ordinal);
                 if (isPeer ? file == layout.ClientTrustFile : file.EndsWith("/peer-ca.pem", StringComparison.Ordinal))

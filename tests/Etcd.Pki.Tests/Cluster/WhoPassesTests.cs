@@ -140,7 +140,7 @@ public sealed class WhoPassesTests : IDisposable
         TimeSpan life = TimeSpan.FromDays(3650);
         _clock.Advance(TimeSpan.FromMinutes(1));
         var rotation = new CaRotation(Root, _clock, PkiLog.Silent);
-        _ = peersOnly ? rotation.TrustNewPeerAuthority(KeySpec.Default, life) : rotation.TrustBoth(KeySpec.Default, life);
+        rotation.Begin(peersOnly, KeySpec.Default, life);
         rotation.Reissue(life);
         if (rotation.WaitsForRetire)
             rotation.Retire(life);

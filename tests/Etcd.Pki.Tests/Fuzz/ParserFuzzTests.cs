@@ -1,11 +1,11 @@
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Requests;
@@ -47,24 +47,24 @@ public sealed class ParserFuzzTests
     public void Pem_AnyText_ValueOrNothing()
     {
         byte[] pem = Encoding.ASCII.GetBytes(Samples.Certificate + Samples.Legacy + Samples.Csr);
-        Fuzz(pem, static bytes => PemBlock.ReadAll(Encoding.UTF8.GetString(bytes)));
+        Fuzz(pem, static bytes => PemItem.ReadAll(Encoding.UTF8.GetString(bytes)));
     }
 
     [Fact]
     public void Csr_Der_ValueOrTypedError() => FuzzDer(Samples.Csr, static der =>
     {
-        Csr csr = CsrReader.Read(PemBlock.Write("CERTIFICATE REQUEST", der));
+        Csr csr = CsrReader.Read(PemItem.Write("CERTIFICATE REQUEST", der));
         CsrDescription.WriteJson(new GoJsonWriter(), csr);
     });
 
     [Fact]
     public void Csr_DerUnchecked_ValueOrTypedError() => FuzzDer(Samples.Csr, static der =>
-        CsrDescription.WriteJson(new GoJsonWriter(), CsrReader.ReadForDisplay(PemBlock.Write("CERTIFICATE REQUEST", der))));
+        CsrDescription.WriteJson(new GoJsonWriter(), CsrReader.ReadForDisplay(PemItem.Write("CERTIFICATE REQUEST", der))));
 
     [Fact]
     public void Certificate_Der_ValueOrTypedError() => FuzzDer(Samples.Certificate, static der =>
     {
-        using System.Security.Cryptography.X509Certificates.X509Certificate2 certificate = CertificateReader.ReadOne(PemBlock.Write("CERTIFICATE", der));
+        using System.Security.Cryptography.X509Certificates.X509Certificate2 certificate = CertificateReader.ReadOne(PemItem.Write("CERTIFICATE", der));
         CertificateDescription.WriteJson(new GoJsonWriter(), certificate);
         CertificateSignature.IsSelfSigned(certificate);
         CertificateUsage.Missing(certificate, EtcdRole.Peer);
@@ -74,7 +74,7 @@ public sealed class ParserFuzzTests
     public void Certificate_AnyContainer_ValueOrTypedError() => FuzzDer(Samples.Certificate, static der => CertificateReader.ReadAny(der, "x"));
 
     [Fact]
-    public void Key_Der_ValueOrTypedError() => FuzzDer(Samples.Key, static der => PrivateKeyReader.Read(PemBlock.Write("PRIVATE KEY", der)).Dispose());
+    public void Key_Der_ValueOrTypedError() => FuzzDer(Samples.Key, static der => PrivateKeyReader.Read(PemItem.Write("PRIVATE KEY", der)).Dispose());
 
     [Fact]
     public void Key_LegacyText_ValueOrTypedError() =>
@@ -119,7 +119,7 @@ public sealed class ParserFuzzTests
         }
     }
 
-    private static void FuzzDer(string pem, Action<byte[]> parse) => Fuzz(PemBlock.ReadAll(pem)[0].Bytes, parse);
+    private static void FuzzDer(string pem, Action<byte[]> parse) => Fuzz(PemItem.ReadAll(pem)[0].Bytes, parse);
 
     private static void Fuzz(byte[] good, Action<byte[]> parse)
     {

@@ -1,8 +1,8 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Revocation;
 using Etcd.Pki.Text;
@@ -19,7 +19,7 @@ internal static class Samples
             RequestSpec.Parse("""{"CN":"x","hosts":["a.example","1.2.3.4"],"names":[{"O":"o","C":"DE"}],"ca":{"pathlen":1}}"""u8), PkiLog.Silent);
         Csr = csr;
         Key = key.ToPem();
-        Legacy = LegacyPemCipher.Encrypt("EC PRIVATE KEY", PemBlock.ReadAll(Key)[0].Bytes, "secret");
+        Legacy = LegacyPemCipher.Encrypt("EC PRIVATE KEY", PemItem.ReadAll(Key)[0].Bytes, "secret");
         key.Dispose();
         using var ca = new TestAuthority(new FakeTimeProvider(TestAuthority.Today));
         string leaf;

@@ -1,7 +1,7 @@
+using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
@@ -42,7 +42,7 @@ public sealed class Ed25519Tests
     public void Request_WithAWrongSignature_IsRejected()
     {
         using PrivateKey key = PrivateKey.Generate(s_kind);
-        byte[] der = PemBlock.ReadAll(CsrBuilder.Create(new RequestSpec { CommonName = "x" }, key, PkiLog.Silent))[0].Bytes;
+        byte[] der = PemItem.ReadAll(CsrBuilder.Create(new RequestSpec { CommonName = "x" }, key, PkiLog.Silent))[0].Bytes;
         CsrReader.ReadDer(der, isSignatureChecked: true);
         der[^1] ^= 1;
         Assert.Throws<PkiException>(() => CsrReader.ReadDer(der, isSignatureChecked: true));

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Tests.Keys;
 
@@ -19,7 +19,7 @@ public sealed class PrivateKeyReaderTests
         using PrivateKey key = PrivateKey.Generate(new KeySpec(algorithm, bits));
         string pkcs8 = key.Key.ExportPkcs8PrivateKeyPem();
         string encrypted = key.Key.ExportEncryptedPkcs8PrivateKeyPem("secret", s_pbe);
-        string legacy = LegacyPemCipher.Encrypt("ANY PRIVATE KEY", PemBlock.ReadAll(key.ToPem())[0].Bytes, "secret");
+        string legacy = LegacyPemCipher.Encrypt("ANY PRIVATE KEY", PemItem.ReadAll(key.ToPem())[0].Bytes, "secret");
         foreach (string pem in new[] { key.ToPem(), pkcs8, "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" + key.ToPem(), encrypted, legacy })
         {
             using PrivateKey read = PrivateKeyReader.Read(pem, "secret");
@@ -34,7 +34,7 @@ public sealed class PrivateKeyReaderTests
     {
         using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
         string encrypted = key.Key.ExportEncryptedPkcs8PrivateKeyPem("secret", s_pbe);
-        string legacy = LegacyPemCipher.Encrypt("EC PRIVATE KEY", PemBlock.ReadAll(key.ToPem())[0].Bytes, "secret");
+        string legacy = LegacyPemCipher.Encrypt("EC PRIVATE KEY", PemItem.ReadAll(key.ToPem())[0].Bytes, "secret");
         Assert.Equal(2003, Assert.Throws<PkiException>(() => PrivateKeyReader.Read(encrypted)).Code);
         Assert.Equal(2003, Assert.Throws<PkiException>(() => PrivateKeyReader.Read(encrypted, "wrong")).Code);
         Assert.Equal(2100, Assert.Throws<PkiException>(() => PrivateKeyReader.Read(legacy)).Code);

@@ -1,12 +1,12 @@
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
@@ -126,10 +126,10 @@ public sealed class LocalSignerTests : IDisposable
     [Fact]
     public void Sign_TamperedCsr_IsRefused()
     {
-        byte[] der = PemBlock.ReadAll(Csr("a.example").CsrPem)[0].Bytes;
+        byte[] der = PemItem.ReadAll(Csr("a.example").CsrPem)[0].Bytes;
         int at = der.AsSpan().IndexOf("a.example"u8);
         der[at] = (byte)'b';
-        var request = new SignRequest(PemBlock.Write("CERTIFICATE REQUEST", der));
+        var request = new SignRequest(PemItem.Write("CERTIFICATE REQUEST", der));
         Assert.Equal(9300, Refused(s_profile, request).Code);
     }
 

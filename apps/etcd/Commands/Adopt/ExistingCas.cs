@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Errors;
@@ -6,7 +7,6 @@ using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 using Etcd.Server.Boot;
 
@@ -56,7 +56,7 @@ internal static class ExistingCas
     public static X509Certificate2[] Read(string file) =>
         CertificateReader.FindAll(InputFile.ReadText(file)) is [_, ..] found ? found : throw new PkiException($"{file} has no certificate");
 
-    public static string ToPem(X509Certificate2 certificate) => PemBlock.Write("CERTIFICATE", certificate.RawData);
+    public static string ToPem(X509Certificate2 certificate) => PemItem.Write("CERTIFICATE", certificate.RawData);
 
     /// <summary>The key in a file, which may have certificates as well.</summary>
     public static PrivateKey ReadKey(string file)

@@ -1,5 +1,6 @@
 using Etcd.App.Commands.Service;
 using Etcd.Cli;
+using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
@@ -12,7 +13,6 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Pem;
 
 namespace Etcd.App.Commands.Setup;
 
@@ -114,7 +114,7 @@ internal sealed class MemberFolder
     public bool HasCaOf(Invitation invitation)
     {
         string trusted = File.Exists(Layout.PeerTrustFile(Here)) ? InputFile.ReadText(Layout.PeerTrustFile(Here)) : "";
-        return (PemBlock.ReadAll(trusted).Count > 0 && CertificateReader.ReadAll(trusted).Select(Ca.PinOf).Any(IsPinned))
+        return (PemItem.ReadAll(trusted).Count > 0 && CertificateReader.ReadAll(trusted).Select(Ca.PinOf).Any(IsPinned))
             || ReadCas().Trusted.Any(set => IsPinned(set.Peer.Pin));
 
         bool IsPinned(byte[] pin) => pin.AsSpan().SequenceEqual(invitation.Pin);

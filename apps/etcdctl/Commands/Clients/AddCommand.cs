@@ -88,7 +88,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             if (text is not null)
                 folder.CheckIsFreeFor(CsrReader.Read(text).PublicKey);
             // Nothing but the request is sent, also from a file that has the key in it.
-            return text is null ? null : Etcd.Pki.Pem.PemBlock.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
+            return text is null ? null : Etcd.Pki.Pem.PemItem.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
         });
         EtcdClient client = await invocation.ConnectAsync();
         PkiCommands.Guard(() => folder.CheckIsOfCluster(invocation.Settings!.Tls.CaCert));

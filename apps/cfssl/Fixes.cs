@@ -10,12 +10,12 @@ internal static class Fixes
     public static PkiException Complete(PkiException error, ICfsslCommand command, CfsslOptions options)
     {
         if (FlagOf(error.Message, options) is { } flag)
-            return error.WithCure(error.Cure is null ? $"see {flag}" : $"{flag}: {error.Cure}");
-        if (error.Cure is not null)
+            return error.WithFix(error.Fix.Length == 0 ? $"see {flag}" : $"{flag}: {error.Fix}");
+        if (error.Fix.Length > 0)
             return error;
         if (error.Code == CertificateDecodeFailed)
-            return error.WithCure("the file must hold a certificate in PEM form, beginning with -----BEGIN CERTIFICATE-----");
-        return error.Code == 0 || error.Message.StartsWith("open :", StringComparison.Ordinal) ? error.WithCure($"usage: cfssl {SynopsisFor(command, options)}") : error;
+            return error.WithFix("the file must hold a certificate in PEM form, beginning with -----BEGIN CERTIFICATE-----");
+        return error.Code == 0 || error.Message.StartsWith("open :", StringComparison.Ordinal) ? error.WithFix($"usage: cfssl {SynopsisFor(command, options)}") : error;
     }
 
     // The flag whose value is the file that a message of the form "open FILE: why" is about.

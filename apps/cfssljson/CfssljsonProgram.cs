@@ -117,10 +117,10 @@ internal static class CfssljsonProgram
         }
         catch (PkiException error)
         {
-            string? cure = error.Message.StartsWith("unexpected end", StringComparison.Ordinal)
+            string? fix = error.Message.StartsWith("unexpected end", StringComparison.Ordinal)
                 ? "the input ends early; if it comes from cfssl, that failed: see its message above"
-                : HasLogLines(json) ? "the input has cfssl's log in it: leave out 2>&1, so that only its output goes into the pipe" : error.Cure;
-            throw new PkiException($"Failed to parse input: {error.Message}", cure);
+                : HasLogLines(json) ? "the input has cfssl's log in it: leave out 2>&1, so that only its output goes into the pipe" : error.Fix;
+            throw new PkiException($"Failed to parse input: {error.Message}", fix);
         }
     }
 

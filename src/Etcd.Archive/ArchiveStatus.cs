@@ -1,4 +1,5 @@
 using Etcd.Archive.Format;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Archive;
 
@@ -43,28 +44,28 @@ public sealed record ArchiveStatus
     public Proof? LastProof { get; init; }
 
     /// <summary>What fails at present: writing, a base, a proof or the retention.</summary>
-    public IReadOnlyList<ArchiveProblem> Problems { get; init; } = [];
+    public IReadOnlyList<Problem> Problems { get; init; } = [];
 
     /// <summary>Another cluster with this archive's history is running.</summary>
-    public ArchiveProblem? Fork { get; init; }
+    public Problem? Fork { get; init; }
 
     /// <summary>The cluster is fenced, so it neither takes writes nor archives.</summary>
-    public ArchiveProblem? Fence { get; init; }
+    public Problem? Fence { get; init; }
 
     /// <summary>An object in a fence's place that could not be verified.</summary>
-    public ArchiveProblem? IgnoredFence { get; init; }
+    public Problem? IgnoredFence { get; init; }
 
     /// <summary>The archive's last mark, while it has entries that this member lacks and cannot get from its cluster.</summary>
     public Mark? Ahead { get; init; }
 
     /// <summary>History that the archive had, and that is missing or damaged.</summary>
-    public ArchiveProblem? Loss { get; init; }
+    public Problem? Loss { get; init; }
 
     /// <summary>History that the member's keys do not open.</summary>
-    public ArchiveProblem? MissingKey { get; init; }
+    public Problem? MissingKey { get; init; }
 
     /// <summary>The bucket keeps what the retention deletes, or it could not be checked whether it does.</summary>
-    public ArchiveProblem? Versioning { get; init; }
+    public Problem? Versioning { get; init; }
 
     /// <summary>What this member, as the writer, has stored of its cluster's present set-up.</summary>
     public KeptSetup Setup { get; init; }
@@ -85,8 +86,6 @@ public enum KeptSetup
     Settings,
     SettingsAndCas,
 }
-
-public sealed record ArchiveProblem(string Message, string Fix);
 
 /// <summary>Every moment from one mark to another can be restored.</summary>
 /// <param name="FollowsGap">Entries between the span before and this one are lost.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Doctor.Checks;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 
 namespace Etcd.Doctor;

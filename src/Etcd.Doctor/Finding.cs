@@ -1,16 +1,7 @@
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 
 namespace Etcd.Doctor;
-
-/// <summary>How bad a finding is.</summary>
-public enum Severity
-{
-    /// <summary>Works, and will fail or slow down if nobody looks after it.</summary>
-    Warning,
-
-    /// <summary>Something does not work.</summary>
-    Error,
-}
 
 /// <summary>One thing that is wrong with a cluster, and how to put it right.</summary>
 /// <param name="Check">Which check found it, in one word: <c>quorum</c>, <c>disk</c>, …</param>

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Remedies;
+
 namespace Etcd.Encryption;
 
 /// <summary>How far a member with <c>--encryption-key</c> is.</summary>
@@ -18,7 +20,7 @@ public sealed record EncryptionStatus(
     public bool HasRecoveryKey => Key.Keys.Count > 1;
 }
 
-public sealed record EncryptionProblem(string Message, string Fix)
+public sealed record EncryptionProblem(string Message, string Fix) : Problem(Message, Fix)
 {
     /// <summary>Why the member could not start again; null if it could.</summary>
     public string? Cause { get; init; }

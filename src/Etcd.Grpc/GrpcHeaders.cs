@@ -13,7 +13,7 @@ public static class GrpcHeaders
 
     /// <summary>Our own trailer beside a refusal: what helps, encoded like <see cref="Message"/>.</summary>
     /// <remarks>Not <c>grpc-status-details-bin</c>: in Go, a status with details is not equal to the same one without.</remarks>
-    public const string Cure = "etcd-cure";
+    public const string Fix = "etcd-cure";
 
     /// <summary>Our own request header, with the value <c>true</c>: the caller means this very member, even if it is not ready.</summary>
     public const string ThisMember = "etcd-this-member";

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Etcd.Foundation;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
@@ -14,8 +13,7 @@ internal static class StartFailure
     public static BootException Explain(Exception problem) => problem switch
     {
         BootException known => known,
-        FixableException known => new BootException(known.Message, known.Fix, cause: known),
-        PkiException files => new BootException(files.Message, files.Cure ?? "check the file that the message names", cause: files),
+        FixableException known => new BootException(known.Message, known.FixOr("check the file that the message names"), cause: known),
         SettingsException settings => new BootException(settings.Message, "correct the file that the message names", cause: settings),
         SocketException or IOException or UnauthorizedAccessException => new BootException(problem.Message, "check the file or address that the message names", cause: problem),
         OutOfMemoryException => new BootException("out of memory", "give the process more memory (MemoryMax= in the unit file, the container's limit)", ProcessEnd.BrokenStatus, problem),

@@ -49,7 +49,7 @@ internal sealed record ClusterRecord(ulong ClusterId, ClusterAuthority? Authorit
         }
         catch (PkiException unusable) when (unusable.IsUnsupportedKey())
         {
-            throw new KubernetesException($"this image cannot use {CasKey} in the Secret {name}", unusable.Cure!);
+            throw new KubernetesException($"this image cannot use {CasKey} in the Secret {name}", unusable.Fix);
         }
         catch (PkiException damage)
         {

@@ -36,7 +36,7 @@ internal sealed class PodAdvice(MemberOptions pod) : Advice
     /// <remarks>A pod also rejoins after a scale-down, so old data is not a sign of damage.</remarks>
     public override HealthProblem? DescribeOldData(IMember member, DamageStatus status) =>
         status.HasLostItsLog || status.HasDataBeforeRestore
-            ? new(HealthLevel.Warning, "still has the data of an earlier member in its volume") { Fix = DeleteVolume(member) }
+            ? new(Severity.Warning, "still has the data of an earlier member in its volume") { Fix = DeleteVolume(member) }
             : null;
 
     /// <summary>Advises a new volume only if the other voters are a quorum that can replace this member.</summary>

@@ -16,7 +16,7 @@ internal sealed class PodDeployment(
     StatefulSet set, IPodCalls calls, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log) : IDeployment
 {
     private static readonly HealthProblem s_unknownCallers = new(
-        HealthLevel.Warning, "runs without --client-cert-auth, so it neither turns authentication on nor fills the Secrets of clients")
+        Severity.Warning, "runs without --client-cert-auth, so it neither turns authentication on nor fills the Secrets of clients")
     {
         Fix = "give the pods that flag",
     };

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Tls;
 
@@ -27,8 +28,9 @@ public enum TlsRule
 
 /// <summary>Why a handshake was refused, for the log.</summary>
 /// <param name="Rule">The rule that failed.</param>
-/// <param name="Error">etcd's text.</param>
+/// <param name="Message">etcd's text.</param>
 /// <param name="Flag">The flag that decides it; empty if none does.</param>
 /// <param name="Fix">What to do about it.</param>
 /// <param name="Certificate">The other side's certificate, if it showed one.</param>
-public sealed record TlsRefusal(TlsRule Rule, string Error, string Flag, string Fix, X509Certificate2? Certificate = null);
+public sealed record TlsRefusal(TlsRule Rule, string Message, string Flag, string Fix, X509Certificate2? Certificate = null)
+    : Problem(Message, Fix);

@@ -64,7 +64,7 @@ public sealed class ChangedCertificateTests
         byte[] leaf = material.Sent[0].Bytes;
         CertificatePool sent = PoolOf(material.Sent.Skip(1)), trusted = PoolOf(material.Trusted);
         string? Judge(string usage, string? host, bool acceptsCommonName = false) =>
-            ChainVerifier.Verify(leaf, sent, trusted, usage, host, DateTime.UtcNow, acceptsCommonName).Refusal?.Error;
+            ChainVerifier.Verify(leaf, sent, trusted, usage, host, DateTime.UtcNow, acceptsCommonName).Refusal?.Message;
 
         string? caller = Judge(ChainVerifier.ClientUsage, host: null);
         Compare(chain, "caller", caller, go.Caller);

@@ -3,6 +3,7 @@ using Etcd.Api.Tests.Support;
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Foundation.Health;
+using Etcd.Foundation.Remedies;
 using Etcd.Protocol.Archiving;
 
 namespace Etcd.Api.Tests;
@@ -66,22 +67,22 @@ public sealed class ArchiveStatusTests
     [Fact]
     public void Checks_EachProblem_HasItsLevel()
     {
-        ArchiveProblem problem = new("cause", "fix");
-        (ArchiveStatus Status, int Hours, string Check, HealthLevel Level)[] cases =
+        Problem problem = new("cause", "fix");
+        (ArchiveStatus Status, int Hours, string Check, Severity Level)[] cases =
         [
-            (s_healthy with { Spans = [], IsRead = false }, 2, "writing", HealthLevel.Unknown),
-            (s_healthy with { Spans = [], IsRead = true }, 2, "writing", HealthLevel.Warning),
-            (s_healthy with { Fork = problem }, 2, "fork", HealthLevel.Error),
-            (s_healthy with { IgnoredFence = problem }, 2, "fork", HealthLevel.Warning),
-            (s_healthy with { Spans = [], Ahead = At(40) }, 2, "writing", HealthLevel.Warning),
-            (s_healthy with { MissingKey = problem }, 2, "history", HealthLevel.Warning),
-            (s_healthy with { Problems = [problem] }, 2, "writing", HealthLevel.Warning),
-            (s_healthy with { Problems = [problem], Lag = TimeSpan.FromMinutes(1) }, 2, "writing", HealthLevel.Error),
-            (s_healthy, 0, "history", HealthLevel.Warning),
-            (s_healthy with { Loss = problem }, 2, "history", HealthLevel.Warning),
-            (s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 2, "proof", HealthLevel.Error),
-            (s_healthy, 50, "proof", HealthLevel.Warning),
-            (s_healthy with { Versioning = problem }, 2, "retention", HealthLevel.Warning),
+            (s_healthy with { Spans = [], IsRead = false }, 2, "writing", Severity.Unknown),
+            (s_healthy with { Spans = [], IsRead = true }, 2, "writing", Severity.Warning),
+            (s_healthy with { Fork = problem }, 2, "fork", Severity.Error),
+            (s_healthy with { IgnoredFence = problem }, 2, "fork", Severity.Warning),
+            (s_healthy with { Spans = [], Ahead = At(40) }, 2, "writing", Severity.Warning),
+            (s_healthy with { MissingKey = problem }, 2, "history", Severity.Warning),
+            (s_healthy with { Problems = [problem] }, 2, "writing", Severity.Warning),
+            (s_healthy with { Problems = [problem], Lag = TimeSpan.FromMinutes(1) }, 2, "writing", Severity.Error),
+            (s_healthy, 0, "history", Severity.Warning),
+            (s_healthy with { Loss = problem }, 2, "history", Severity.Warning),
+            (s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 2, "proof", Severity.Error),
+            (s_healthy, 50, "proof", Severity.Warning),
+            (s_healthy with { Versioning = problem }, 2, "retention", Severity.Warning),
         ];
         Assert.All(cases, static each => Assert.Equal(
             [($"archive-{each.Check}", each.Level)],

@@ -17,7 +17,7 @@ public sealed class HealthTests : IDisposable
         {
             var checks = new HealthChecks();
             AuditHealth.Declare(checks, _bench.Log);
-            return string.Join(' ', checks.Run().Where(static each => each.Level != HealthLevel.Ok).Select(static each => each.Check));
+            return string.Join(' ', checks.Run().Where(static each => each.Level != Severity.Ok).Select(static each => each.Check));
         }
     }
 

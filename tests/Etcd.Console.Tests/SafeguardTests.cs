@@ -1,6 +1,7 @@
 using Etcd.Console.Live;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Console.Tests;
 

@@ -1,5 +1,6 @@
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Doctor.Tests;
 

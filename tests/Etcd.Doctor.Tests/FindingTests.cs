@@ -1,5 +1,6 @@
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
+using Etcd.Foundation.Health;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Doctor.Tests;

@@ -24,7 +24,7 @@ public sealed class ExpiriesTests
         string[] lines = Encoding.UTF8.GetString(text.WrittenSpan).Split('\n');
         Assert.Equal(["late", "soon"], lines.Where(static line => line is ['e', ..]).Select(static line => line.Split('"')[1]));
         HealthResult result = Assert.Single(health.Run());
-        Assert.Equal((HealthRisk.Restart, HealthLevel.Warning), (result.Risk, result.Level));
+        Assert.Equal((HealthRisk.Restart, Severity.Warning), (result.Risk, result.Level));
         Assert.Equal(
             ["has soon that expires on 1970-01-10", "has unseen whose expiry is unknown"],
             result.Problems.Select(static one => one.Summary));

@@ -107,7 +107,7 @@ public sealed class HealthTests : IDisposable
         await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
 
         Assert.Equal(
-            isError ? [(HealthLevel.Error, "x509: certificate is valid for 127.0.0.2, not 127.0.0.1")] : [],
+            isError ? [(Severity.Error, "x509: certificate is valid for 127.0.0.2, not 127.0.0.1")] : [],
             (await ReadAsync(server)).Problems.Where(static found => found.Check == "start-files")
                 .Select(static found => (found.Problem.Level, found.Problem.Cause)));
     }
@@ -136,7 +136,7 @@ public sealed class HealthTests : IDisposable
         Assert.Contains((await ReadAsync(server)).Problems, static found => found is
         {
             Risk: HealthRisk.Restart,
-            Problem: { Level: HealthLevel.Unknown, Cause: "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER" },
+            Problem: { Level: Severity.Unknown, Cause: "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER" },
         });
     }
 
@@ -150,7 +150,7 @@ public sealed class HealthTests : IDisposable
         var monitor = new HealthMonitor(
             checks, TimeProvider.System, new Logger(new ZapSink([lines], console: true), LogLevel.Info, TimeProvider.System));
         problems.AddRange(
-            [new(HealthLevel.Unknown, "cannot tell") { Fix = "look" }, new(HealthLevel.Error, "is broken") { Fix = "repair it" }]);
+            [new(Severity.Unknown, "cannot tell") { Fix = "look" }, new(Severity.Error, "is broken") { Fix = "repair it" }]);
         monitor.Look();
         Assert.DoesNotContain("cannot tell", System.Text.Encoding.UTF8.GetString(lines.ToArray()), StringComparison.Ordinal);
         monitor.Look();
@@ -174,7 +174,7 @@ public sealed class HealthTests : IDisposable
         Assert.Null(parsed.Failure);
         EtcdServer server = await EtcdServer.StartAsync(parsed.Options, Logger.None, TestContext.Current.CancellationToken);
         Assert.DoesNotContain(
-            (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
+            (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: Severity.Error });
         return server;
     }
 

@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Text;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Checking;
 using Etcd.TestKit;
@@ -30,7 +31,7 @@ public sealed class BrokenBlockTests : IDisposable
                 .RunAsync(new CheckRequest { Files = [file] }, TestContext.Current.CancellationToken);
 
             Assert.Contains(place + ":", policy.LostAuthority?.Fix, StringComparison.Ordinal);
-            Assert.Contains(findings, one => one.Level == FindingLevel.Error && $"{one}".Contains(place + ",", StringComparison.Ordinal));
+            Assert.Contains(findings, one => one.Level == Severity.Error && $"{one}".Contains(place + ",", StringComparison.Ordinal));
         }
     }
 

@@ -28,7 +28,7 @@ public sealed class CallerTableTests : IDisposable
         Assert.Equal(new Caller("127.0.0.1", "dns__x_", "UnknownAuthority"), Assert.Single(host.Policy.CallerTable.Rejected));
         var health = new HealthChecks();
         CallerHealth.Declare([host.Policy], health, "journalctl -u etcd --since -1h");
-        Assert.Equal(HealthLevel.Warning, Assert.Single(health.Run()).Level);
+        Assert.Equal(Severity.Warning, Assert.Single(health.Run()).Level);
     }
 
     [Theory]

@@ -76,7 +76,7 @@ public sealed class KeyPairTests : IDisposable
 
         using TlsPolicy policy = TlsPolicy.Load(Settings, Logger.None, TimeProvider.System);
 
-        Assert.Matches("invalid attribute type|exponent too large", policy.CheckOwnCertificate()?.Error);
+        Assert.Matches("invalid attribute type|exponent too large", policy.CheckOwnCertificate()?.Message);
     }
 
     [Fact]

@@ -20,13 +20,12 @@ public sealed partial class RemedyTests
         Sources(static line => line.Contains("snapshot restore", StringComparison.Ordinal)),
         static path => path.StartsWith("src/", StringComparison.Ordinal));
 
-    /// <summary>The two others have released the name <c>Cure</c>.</summary>
+    /// <summary>The other is a gRPC status, which has a fix only if the server has sent one.</summary>
     [Fact]
     public void Exceptions_WithAFix_InheritIt() => Assert.Equal(
         [
             "src/Etcd.Foundation/Remedies/FixableException.cs",
             "src/Etcd.Grpc/Status/RpcException.cs",
-            "src/Etcd.Pki/Errors/PkiException.cs",
         ],
         Sources(static line => OwnFix().IsMatch(line)).Where(static path => path.EndsWith("Exception.cs", StringComparison.Ordinal)));
 
@@ -38,6 +37,6 @@ public sealed partial class RemedyTests
     [GeneratedRegex("""(system|journal)ctl(?!",)""", RegexOptions.ExplicitCapture)]
     private static partial Regex InAdvice();
 
-    [GeneratedRegex(@"public string\?? (Fix|Cure) (?!=> Fix;)", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"public string\?? (Fix|Cure) ", RegexOptions.ExplicitCapture)]
     private static partial Regex OwnFix();
 }

@@ -60,7 +60,7 @@ internal sealed class BundleCommand : ICfsslCommand
         }
         catch (PkiException error) when (error.Code == 0)
         {
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ReadFailed, error.Message, error.Cure);
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ReadFailed, error.Message, error.Fix);
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class BundleCommand : ICfsslCommand
         }
         catch (PkiException error)
         {
-            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Cure);
+            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Fix);
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class InfoCommand : ICfsslCommand
             throw new PkiException("Either -remote or -config must be given. Refer to cfssl info -h for usage.", "name the server with -remote");
         string server = options.Remote.Length > 0 ? options.Remote
             : context.Policy!.Select(options.Profile).RemoteServer
-                ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unknown).WithCure($"the profile in {options.Config} has no \"remote\" server: name it there or with -remote");
+                ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unknown).WithFix($"the profile in {options.Config} has no \"remote\" server: name it there or with -remote");
         using var client = new CfsslClient(server, SignerFactory.ReadTls(options), context.Log);
         SignerInfo info = await client.DescribeAsync(options.Label, options.Profile, context.Cancellation);
         // Compat: a server without usages answers null, which the original's client turns into an empty list.

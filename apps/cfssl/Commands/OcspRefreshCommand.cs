@@ -46,7 +46,7 @@ internal sealed class OcspRefreshCommand : ICfsslCommand
         catch (PkiException error)
         {
             context.Log.Critical($"Unable to sign OCSP response: {error.Line}");
-            throw error.WithCure($"certificate {record.Serial}: {error.Cure ?? error.Message}");
+            throw error.WithFix($"certificate {record.Serial}: {error.FixOr(error.Message)}");
         }
     }
 

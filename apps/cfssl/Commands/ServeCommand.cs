@@ -128,7 +128,7 @@ internal sealed class ServeCommand : ICfsslCommand
         }
         catch (PkiException error)
         {
-            throw new PkiException($"failed to load mutual TLS CA file: {error.Message}", error.Cure);
+            throw new PkiException($"failed to load mutual TLS CA file: {error.Message}", error.Fix);
         }
     }
 

@@ -24,7 +24,7 @@ internal sealed record TokenAddress(string Module, string? Token, string? KeyLab
             return null;
         string module = uri?.Module ?? NullIfEmpty(options.Pkcs11Module)
             ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable)
-                .WithCure("name the token's library with -pkcs11-module, for example /usr/lib/softhsm/libsofthsm2.so");
+                .WithFix("name the token's library with -pkcs11-module, for example /usr/lib/softhsm/libsofthsm2.so");
         string? pin = uri?.PinSource is { } source
             ? NullIfEmpty(ReadPin(source.Contains(':', StringComparison.Ordinal) ? source : "file:" + source))
             : uri?.PinValue;

@@ -111,6 +111,6 @@ internal sealed class TokenSession(Cryptoki library, nuint session, nuint key) :
         }
     }
 
-    private static PkiException Unavailable(string message, string cure) =>
-        new(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"PKCS#11: {message}", cure);
+    private static PkiException Unavailable(string message, string fix) =>
+        new(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"PKCS#11: {message}", fix);
 }

@@ -39,9 +39,9 @@ internal static class CaFiles
         {
             return CertificateReader.ReadOne(pem);
         }
-        catch (PkiException error) when (error.Cure is null)
+        catch (PkiException error) when (error.Fix.Length == 0)
         {
-            throw error.WithCure($"{place} must hold one certificate in PEM form");
+            throw error.WithFix($"{place} must hold one certificate in PEM form");
         }
     }
 
@@ -56,7 +56,7 @@ internal static class CaFiles
         }
         catch (PkiException error) when (error.Code == 0)
         {
-            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Cure);
+            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Fix);
         }
     }
 

@@ -23,7 +23,7 @@ internal static class OcspSignerFactory
         }
         catch (PkiException error)
         {
-            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Cure);
+            throw new PkiException(PkiErrorCategory.Certificate, PkiReason.ReadFailed, error.Message, error.Fix);
         }
         return new OcspSigner(
             CertificateReader.ReadOne(issuer),

@@ -127,7 +127,7 @@ internal static class SignerFactory
     {
         CfsslOptions options = context.Options;
         if (options.CaKey.Length == 0 && options.Pkcs11Module.Length == 0)
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unknown).WithCure("name the CA's key with -ca-key");
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unknown).WithFix("name the CA's key with -ca-key");
         X509Certificate2 certificate = CaFiles.ReadCertificate(options.Ca);
         try
         {

@@ -62,7 +62,7 @@ internal sealed class CertificateDatabase
         }
         catch (PkiException error)
         {
-            throw Invalid($"failed to unmarshal configuration: {error.Message}", error.Cure);
+            throw Invalid($"failed to unmarshal configuration: {error.Message}", error.Fix);
         }
         string driver = config.StringOrEmpty("driver");
         string source = config.StringOrEmpty("data_source");
@@ -218,5 +218,5 @@ internal sealed class CertificateDatabase
         return DateTimeOffset.TryParse(whole, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : default;
     }
 
-    private static PkiException Invalid(string message, string? cure) => new(PkiErrorCategory.Policy, PkiReason.InvalidPolicy, message, cure);
+    private static PkiException Invalid(string message, string? fix) => new(PkiErrorCategory.Policy, PkiReason.InvalidPolicy, message, fix);
 }

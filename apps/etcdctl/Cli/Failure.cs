@@ -25,7 +25,7 @@ internal static class Failure
             string helps = failure is { Step: "resolve", IsLasting: false } ? "check /etc/resolv.conf, or write an address in --endpoints" : FixOf(fault, failure.Message);
             return $"{failure.Message}; {WithFlagsOf(settings, helps)}";
         }
-        if (failure.InnerException is RpcException { Cure: { } told })
+        if (failure.InnerException is RpcException { Fix: { } told })
             return Line(failure, failure.Endpoint, "", told);
         (string where, string fix) = WhereAndFix(failure);
         return fix.Length == 0 ? failure.Message : Line(failure, failure.Endpoint, where, WithFlagsOf(settings, fix));

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;
 using Etcd.Protocol.Errors;
@@ -47,7 +48,7 @@ internal static class CheckCommand
             invocation.ResultOutput().Write(Finding.ToJson(findings));
         else
             invocation.Terminal.Out.Write(string.Concat(findings));
-        if (findings.Any(static finding => finding.Level == FindingLevel.Error))
+        if (findings.Any(static finding => finding.Level == Severity.Error))
             invocation.End(CommandOutcome.Failed());
     }
 

@@ -56,7 +56,7 @@ internal static class PkiCommands
         }
         catch (PkiException refused)
         {
-            throw new ExitException(ExitCode.Error, refused.Cure is null ? refused.Message : $"{refused.Message}\nhint: {refused.Cure}");
+            throw new ExitException(ExitCode.Error, refused.Fix.Length == 0 ? refused.Message : $"{refused.Message}\nhint: {refused.Fix}");
         }
     }
 

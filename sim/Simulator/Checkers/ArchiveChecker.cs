@@ -3,6 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Foundation.Remedies;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
@@ -58,7 +59,7 @@ internal sealed class ArchiveChecker(World world)
         {
             if (world.Scheduler.Now >= end)
             {
-                IEnumerable<ArchiveProblem> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []);
+                IEnumerable<Problem> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []);
                 IsOrphaned = timelines is [var only]
                     && (world.States.Cluster.IsRemoved(only.Head.WriterId) || (only.Head.Sequence == 1 && IsClaimUnsaved))
                     && world.Members.Where(static each => each.IsWanted).All(LacksClaimAndSaysSo);

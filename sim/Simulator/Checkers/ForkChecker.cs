@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Foundation.Remedies;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Forking;
 using Etcd.Simulation.Runs;
@@ -73,7 +74,7 @@ internal sealed class ForkChecker(IObjectStore store, Findings findings, Action 
         if (failing is null)
             return;
         IEnumerable<string> states = StatusesOf(failing).Select(static status => status is null ? "down"
-            : $"timeline {status.Timeline} {status.Problems.Prepend(status.Fork).OfType<ArchiveProblem>().FirstOrDefault()?.Message}");
+            : $"timeline {status.Timeline} {status.Problems.Prepend(status.Fork).OfType<Problem>().FirstOrDefault()?.Message}");
         findings.Add(check, $"{failing.Name}: {string.Join("; ", states)}");
     }
 }

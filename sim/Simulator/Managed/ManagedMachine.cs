@@ -9,6 +9,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Remedies;
 using Etcd.Foundation.Threading;
 using Etcd.Kubernetes;
 using Etcd.Pki.Cluster;
@@ -134,7 +135,7 @@ internal sealed class ManagedMachine : IRejoinCalls
     /// <remarks>The checks of the TLS listener pass, because the simulator has no source addresses.</remarks>
     private Admission NewAdmission(MemberRun run, AdmissionOptions options) => new(run.Member, options, _machine.Clock!, Logger.None)
     {
-        CheckPeerAsync = static (_, _) => Task.FromResult<(string, string)?>(null),
+        CheckPeerAsync = static (_, _) => Task.FromResult<Problem?>(null),
     };
 
     private MemberCertificates CertificatesOn(ManagedFiles files)

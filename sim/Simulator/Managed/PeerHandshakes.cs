@@ -74,6 +74,6 @@ internal class PeerHandshakes(Findings findings)
         ChainVerdict verdict = ChainVerifier.Verify(
             chain[0].RawDataMemory, new CertificatePool(chain.Skip(1)), new CertificatePool(Parse(trusted)),
             host is null ? ChainVerifier.ClientUsage : ChainVerifier.ServerUsage, host, now.UtcDateTime);
-        return _verified[key] = verdict.Refusal is { Rule: CertificateRule.Expired } ? Expired : verdict.Refusal?.Error;
+        return _verified[key] = verdict.Refusal is { Rule: CertificateRule.Expired } ? Expired : verdict.Refusal?.Message;
     }
 }

@@ -1,13 +1,15 @@
 using Etcd.Archive;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
+using Etcd.Foundation.Remedies;
 using Etcd.Server;
 
 namespace Etcd.Api.Archiving;
 
 /// <param name="Summary">As <see cref="HealthProblem.Summary"/>: it is public.</param>
 /// <param name="Message">For root.</param>
-internal sealed record ArchiveFinding(string Check, HealthLevel Level, string Summary, string Message, string Fix)
+internal sealed record ArchiveFinding(string Check, Severity Level, string Summary, string Message, string Fix)
+    : Problem(Message, Fix)
 {
     /// <summary>It casts no doubt on a restore of the newest moment.</summary>
     public bool SparesNewest { get; init; }
@@ -64,9 +66,9 @@ internal static class ArchiveHealth
     private static IEnumerable<ArchiveFinding> OfFork(ArchiveStatus status)
     {
         if (status.Fork is { } fork)
-            yield return new(Fork, HealthLevel.Error, "shares its archive with another running cluster", fork.Message, fork.Fix);
+            yield return new(Fork, Severity.Error, "shares its archive with another running cluster", fork.Message, fork.Fix);
         if (status.IgnoredFence is { } fence)
-            yield return new(Fork, HealthLevel.Warning, "has a fence in its archive that it cannot verify", fence.Message, fence.Fix);
+            yield return new(Fork, Severity.Warning, "has a fence in its archive that it cannot verify", fence.Message, fence.Fix);
     }
 
     private static IEnumerable<ArchiveFinding> OfWriting(ArchiveStatus status)
@@ -79,8 +81,8 @@ internal static class ArchiveHealth
         if (status.Problems.Count > 0)
         {
             return status.Problems.Select(problem => lags
-                ? new ArchiveFinding(Writing, HealthLevel.Error, "cannot archive new writes", problem.Message, problem.Fix)
-                : new ArchiveFinding(Writing, HealthLevel.Warning, "has an archive job that fails", problem.Message, problem.Fix));
+                ? new ArchiveFinding(Writing, Severity.Error, "cannot archive new writes", problem.Message, problem.Fix)
+                : new ArchiveFinding(Writing, Severity.Warning, "has an archive job that fails", problem.Message, problem.Fix));
         }
         if (status.Ahead is { } ahead)
         {
@@ -88,39 +90,39 @@ internal static class ArchiveHealth
             string fix =
                 ShellLine.Of($"start the other members, so that this one catches up. If they are lost, the archive has the newest data: "
                 + $"`etcdutl archive list {status.Url}` shows it");
-            return [new(Writing, HealthLevel.Warning, "is behind its archive", message, fix)];
+            return [new(Writing, Severity.Warning, "is behind its archive", message, fix)];
         }
         if (lags)
         {
             // Doctor and `etcdctl archive status` know this finding by its texts, and compare it with the other members' views.
             string lag = GoDuration.Format(TimeSpan.FromSeconds((long)status.Lag.TotalSeconds));
             string message = $"the writes of the last {lag} cannot be restored yet";
-            return [new(Writing, HealthLevel.Warning, "has an archive that lags", message, Wait)];
+            return [new(Writing, Severity.Warning, "has an archive that lags", message, Wait)];
         }
         return status.Spans.Count > 0 ? []
             : !status.IsRead
-                ? [new(Writing, HealthLevel.Unknown, "has not found its data in the archive yet", "the backup is unconfirmed", Wait)]
-                : [new(Writing, HealthLevel.Warning, "has no complete base in its archive yet", "nothing can be restored yet", Wait)];
+                ? [new(Writing, Severity.Unknown, "has not found its data in the archive yet", "the backup is unconfirmed", Wait)]
+                : [new(Writing, Severity.Warning, "has no complete base in its archive yet", "nothing can be restored yet", Wait)];
     }
 
     private static IEnumerable<ArchiveFinding> OfHistory(ArchiveStatus status, DateTimeOffset now)
     {
         if (status.MissingKey is { } key)
         {
-            yield return new(History, HealthLevel.Warning, "has archived moments that its keys do not open", key.Message, key.Fix)
+            yield return new(History, Severity.Warning, "has archived moments that its keys do not open", key.Message, key.Fix)
             {
                 SparesNewest = true,
             };
         }
         if (status.Loss is { } loss)
         {
-            HealthLevel level = status.Spans.Count == 0 ? HealthLevel.Error : HealthLevel.Warning;
+            Severity level = status.Spans.Count == 0 ? Severity.Error : Severity.Warning;
             yield return new(History, level, "has lost history from its archive", loss.Message, loss.Fix);
         }
         else if (status.Spans.LastOrDefault(static span => span.FollowsGap) is { } after && now - after.From.Time < s_recent)
         {
             yield return new(
-                History, HealthLevel.Warning, "has a recent gap in its archive",
+                History, Severity.Warning, "has a recent gap in its archive",
                 $"the moments just before revision {after.From.Revision} cannot be restored",
                 "look for \"gap\" in the writer's log, which names the cause; this warning ends an hour after the gap")
             {
@@ -134,7 +136,7 @@ internal static class ArchiveHealth
         if (HasProofFailed(status))
         {
             yield return new(
-                Proof, HealthLevel.Error, "has an archive that may not restore the cluster's data",
+                Proof, Severity.Error, "has an archive that may not restore the cluster's data",
                 $"the last proof failed: {status.LastProof!.Failure}",
                 ShellLine.Of($"save a snapshot, then run `etcdutl archive verify {status.Url}`; "
                     + $"the cluster writes a new base and tries again"));
@@ -142,7 +144,7 @@ internal static class ArchiveHealth
         else if (IsProofOverdue(status, now))
         {
             yield return new(
-                Proof, HealthLevel.Warning, "has an archive whose proof is overdue",
+                Proof, Severity.Warning, "has an archive whose proof is overdue",
                 $"no proof has passed for more than twice --archive-proof-interval ({GoDuration.Format(status.ProofInterval)})",
                 ShellLine.Of($"look for \"proof\" in the writer's log; "
                     + $"`etcdutl archive verify {status.Url}` checks the archive meanwhile"));
@@ -150,6 +152,6 @@ internal static class ArchiveHealth
     }
 
     private static IEnumerable<ArchiveFinding> OfRetention(ArchiveStatus status) => status.Versioning is { } kept
-        ? [new(Retention, HealthLevel.Warning, "archives to a bucket that may keep deleted objects", kept.Message, kept.Fix)]
+        ? [new(Retention, Severity.Warning, "archives to a bucket that may keep deleted objects", kept.Message, kept.Fix)]
         : [];
 }

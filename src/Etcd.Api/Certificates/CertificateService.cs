@@ -100,7 +100,7 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         catch (PkiException failure)
         {
             return new GrpcStatus(
-                StatusCode.FailedPrecondition, failure.Cure is null ? failure.Message : $"{failure.Message}; {failure.Cure}");
+                StatusCode.FailedPrecondition, failure.Fix.Length == 0 ? failure.Message : $"{failure.Message}; {failure.Fix}");
         }
     }
 }

@@ -25,27 +25,27 @@ internal static class MemberChecks
     private static IEnumerable<HealthProblem> OfQuorum(IMember member)
     {
         if (!member.IsReady)
-            yield return new(HealthLevel.Error, "does not serve all calls") { Cause = ReadinessText.Of(member), Fix = AskDoctor };
+            yield return new(Severity.Error, "does not serve all calls") { Cause = ReadinessText.Of(member), Fix = AskDoctor };
         else if (!member.HasLeader)
-            yield return new(HealthLevel.Error, "has no leader") { Fix = $"start the members that are down, or {AskDoctor}" };
+            yield return new(Severity.Error, "has no leader") { Fix = $"start the members that are down, or {AskDoctor}" };
     }
 
     private static IEnumerable<HealthProblem> OfAlarms(IMember member) =>
         member.Alarms.Get(AlarmType.None).Select(static alarm => alarm.Alarm).Distinct().Select(static alarm =>
-            new HealthProblem(HealthLevel.Error, $"rejects writes because of the alarm {AlarmNames.Of(alarm)}") { Fix = AskDoctor });
+            new HealthProblem(Severity.Error, $"rejects writes because of the alarm {AlarmNames.Of(alarm)}") { Fix = AskDoctor });
 
     private static IEnumerable<HealthProblem> OfDisk(IMember member)
     {
         if (member.IsDiskFull)
-            yield return new(HealthLevel.Error, "has a full disk") { Fix = "free some space on the disk of its data directory" };
+            yield return new(Severity.Error, "has a full disk") { Fix = "free some space on the disk of its data directory" };
         else if (member.Stall > s_hung)
-            yield return new(HealthLevel.Error, "has a disk that does not respond") { Fix = "check the disk of its data directory" };
+            yield return new(Severity.Error, "has a disk that does not respond") { Fix = "check the disk of its data directory" };
         if (member.Backend.IsNearQuota)
-            yield return new(HealthLevel.Warning, "has a database near its quota") { Fix = AskDoctor };
+            yield return new(Severity.Warning, "has a database near its quota") { Fix = AskDoctor };
     }
 
     private static IEnumerable<HealthProblem> OfMemory(IMember member) =>
-        member.IsMemoryFull ? [new(HealthLevel.Error, "rejects writes because its memory is full") { Fix = AskDoctor }] : [];
+        member.IsMemoryFull ? [new(Severity.Error, "rejects writes because its memory is full") { Fix = AskDoctor }] : [];
 
     private static IEnumerable<HealthProblem> OfDamage(IMember member)
     {
@@ -53,7 +53,7 @@ internal static class MemberChecks
         if (damage.QuarantinedRecords > 0)
         {
             yield return new(
-                HealthLevel.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
+                Severity.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
             {
                 Cause = $"{damage.QuarantinedRecords} records",
                 Fix = member.Advice.ReadRepairs,
@@ -62,7 +62,7 @@ internal static class MemberChecks
         else if (damage.IsDamaged)
         {
             yield return new(
-                HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
+                Severity.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
             {
                 Fix = member.Advice.ReadRepairs + (member.Cluster.Current.Members.Count == 1 ? ""
                     : ". Start any member that is down, and do not restart this one: it may not vote again until it is repaired"),
@@ -71,7 +71,7 @@ internal static class MemberChecks
         else if (damage.RecentRepairs > 0)
         {
             yield return new(
-                HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
+                Severity.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
             {
                 Fix = member.Advice.AfterRepair(member),
             };
@@ -82,7 +82,7 @@ internal static class MemberChecks
 
     private static IEnumerable<HealthProblem> OfLog(LogLoss loss) => loss.Failure is not { } failure ? [] :
     [
-        new(HealthLevel.Warning, "cannot write its log; check the disk that it logs to")
+        new(Severity.Warning, "cannot write its log; check the disk that it logs to")
         {
             Cause = failure,
             Fix = "free some space on the disk of --log-outputs, or of the file to which standard error is redirected",

@@ -24,12 +24,12 @@ internal sealed class LegacyClients(bool areAdmitted, TimeProvider clock)
     private static readonly TimeSpan s_timeToLogIn = TimeSpan.FromSeconds(3);
 
     private static readonly HealthProblem s_memberList =
-        new(HealthLevel.Warning, "rejects clients that list the members without a valid login") { Fix = SetTheFlag };
+        new(Severity.Warning, "rejects clients that list the members without a valid login") { Fix = SetTheFlag };
 
     private static readonly HealthProblem s_renewal =
-        new(HealthLevel.Warning, "rejects clients that renew leases without a valid login") { Fix = SetTheFlag };
+        new(Severity.Warning, "rejects clients that renew leases without a valid login") { Fix = SetTheFlag };
 
-    private static readonly HealthProblem s_compaction = new(HealthLevel.Warning, "rejects compactions by users who lack the role root")
+    private static readonly HealthProblem s_compaction = new(Severity.Warning, "rejects compactions by users who lack the role root")
     {
         Fix = "if they are meant to compact, grant them the role root, or let the members compact with --auto-compaction-retention",
     };

@@ -67,7 +67,7 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
         }
         catch (PkiException failure)
         {
-            return Rejected(failure.Message, failure.Cure);
+            return Rejected(failure.Message, failure.Fix);
         }
     }
 

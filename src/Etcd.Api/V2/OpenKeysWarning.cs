@@ -25,7 +25,7 @@ internal sealed class OpenKeysWarning : IDisposable
     public void Declare(HealthChecks checks) => checks.Add("access-v2", HealthRisk.Security, () => !IsOpen ? [] :
     [
         new HealthProblem(
-            HealthLevel.Warning,
+            Severity.Warning,
             "lets anybody read and write v2 keys although authentication is on; remove --enable-v2 from its settings and restart it")
         {
             Fix = Deployment.Current.Render(MachineAction.FindSetting, "enable.v2").Text,

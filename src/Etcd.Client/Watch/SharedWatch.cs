@@ -45,7 +45,7 @@ internal sealed class SharedWatch(SharedWatchStream stream) : IStreamCall<WatchR
         {
             null => null,
             // A copy for each reader, because throwing an exception changes it.
-            RpcException call => throw new RpcException(call.Status, call.InnerException ?? call) { Endpoint = call.Endpoint, Cure = call.Cure },
+            RpcException call => throw new RpcException(call.Status, call.InnerException ?? call) { Endpoint = call.Endpoint, Fix = call.Fix },
             _ => throw _problem,
         };
     }

@@ -1,5 +1,6 @@
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Verdict = (Etcd.Console.Live.SafeguardState State, string Seen);
 
 namespace Etcd.Console.Live;

@@ -23,6 +23,6 @@ public enum CertificateRule
 
 /// <summary>Why a certificate is not accepted.</summary>
 /// <param name="Rule">For programs: it decides the TLS alert and the fix.</param>
-/// <param name="Error">Go's text.</param>
+/// <param name="Message">Go's text.</param>
 /// <param name="Certificate">DER of the certificate that breaks the rule: the one under test, or one of its authorities.</param>
-public sealed record CertificateRefusal(CertificateRule Rule, string Error, ReadOnlyMemory<byte> Certificate);
+public sealed record CertificateRefusal(CertificateRule Rule, string Message, ReadOnlyMemory<byte> Certificate);

@@ -47,5 +47,5 @@ public static class ServerCertificateCheck
         ? "x509: the server shows no certificate"
         : ChainVerifier.Verify(
             certificate.GetRawCertData(), new CertificatePool(chain?.ChainPolicy.ExtraStore ?? []), trusted ?? SystemAuthorities.Pool,
-            ChainVerifier.ServerUsage, host, DateTime.UtcNow, acceptsCommonName).Refusal?.Error;
+            ChainVerifier.ServerUsage, host, DateTime.UtcNow, acceptsCommonName).Refusal?.Message;
 }

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Doctor.Checks;

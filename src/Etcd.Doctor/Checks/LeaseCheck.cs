@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Doctor.Checks;
 

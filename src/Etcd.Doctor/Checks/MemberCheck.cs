@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 
 namespace Etcd.Doctor.Checks;

@@ -54,7 +54,7 @@ internal static class ReportedCheck
 
     private static Finding Describe(string check, HealthProblem problem, MemberFacts[] members, Commands commands) => new(
         check.Split('-')[0],
-        problem.Level == HealthLevel.Error ? Severity.Error : Severity.Warning,
+        problem.Level == Severity.Error ? Severity.Error : Severity.Warning,
         $"{Subject(members)} {problem.Summary}{(problem.Cause.Length > 0 ? $": {problem.Cause}" : "")}")
     {
         Member = members is [var only] ? only.Title : "",

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 
 namespace Etcd.Doctor.Checks;
 

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 
 namespace Etcd.Doctor.Checks;

@@ -14,7 +14,7 @@ public sealed record ReportedProblem(string Check, HealthRisk Risk, HealthProble
             .. metrics.All("etcd_health_problem_detail_info").Where(row => row.Label("check") == check && row.Label("summary") == summary),
         ];
         // What a later version reports in words that this one does not know still counts.
-        HealthLevel level = Enum.TryParse(sample.Label("level"), ignoreCase: true, out HealthLevel known) ? known : HealthLevel.Unknown;
+        Severity level = Enum.TryParse(sample.Label("level"), ignoreCase: true, out Severity known) ? known : Severity.Unknown;
         HealthRisk risk = Enum.TryParse(sample.Label("risk"), ignoreCase: true, out HealthRisk named) ? named : HealthRisk.Security;
         return new ReportedProblem(check, risk, new HealthProblem(level, summary)
         {

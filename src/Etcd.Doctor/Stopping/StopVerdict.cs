@@ -48,7 +48,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
     }
 
     private static IEnumerable<string> RestartProblems(MemberFacts member, bool isFatal) => member.Problems
-        .Where(reported => reported.Risk == HealthRisk.Restart && isFatal == (reported.Problem.Level != HealthLevel.Warning))
+        .Where(reported => reported.Risk == HealthRisk.Restart && isFatal == (reported.Problem.Level != Severity.Warning))
         .Select(reported => $"{member.Title} {reported.Problem.Summary}");
 
     internal static StopVerdict OfQuorum(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
@@ -96,7 +96,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         _ when facts.Leader!.HasLost(voter.Id) => "cannot be reached by the leader at its peer URL",
         // An alarm holds for the whole cluster, whichever members run.
         _ => voter.Problems.FirstOrDefault(static reported =>
-            reported is { Risk: HealthRisk.Service, Problem.Level: HealthLevel.Error, Check: not "alarms" })?.Problem.Summary,
+            reported is { Risk: HealthRisk.Service, Problem.Level: Severity.Error, Check: not "alarms" })?.Problem.Summary,
     };
 
     private static string? LagOf(MemberFacts voter, ulong index) => voter.Metrics.All("etcd_disk_saved_index") switch

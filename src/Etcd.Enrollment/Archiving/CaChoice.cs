@@ -93,7 +93,7 @@ internal sealed class CaChoice(TimeProvider clock)
         catch (PkiException unusable) when (unusable.IsUnsupportedKey())
         {
             throw new BootException(
-                $"this machine cannot use the CAs in the archive: {unusable.Cure}", $"restore it on another; or add {NewOnes}",
+                $"this machine cannot use the CAs in the archive: {unusable.Fix}", $"restore it on another; or add {NewOnes}",
                 cause: unusable);
         }
     }

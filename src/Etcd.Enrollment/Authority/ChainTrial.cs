@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Remedies;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
@@ -53,7 +54,7 @@ internal sealed class ChainTrial
     {
         ChainVerdict verdict = ByGo(_sent, trusted);
         if (ProblemOf(verdict) is { } forAll)
-            return [.. Enum.GetValues<ClientKind>().Select(kind => new Rejection(kind, forAll.Reason, forAll.Fix))];
+            return [.. Enum.GetValues<ClientKind>().Select(kind => new Rejection(kind, forAll.Message, forAll.Fix))];
         List<X509Certificate2> path = [];
         Problem? openSsl = BuildAsOpenSsl(trusted, path) ?? ProblemOf(ByGo(path[..^1], [path[^1]])) ?? First(path, ForOpenSsl);
         Problem? java = ForJava(PathOf(verdict, trusted), trusted);
@@ -65,7 +66,7 @@ internal sealed class ChainTrial
             (ClientKind.StrictJava, java is null ? ForStrictJava(PathOf(verdict, trusted)) : null),
         ];
         return [.. verdicts.Where(static one => one.Problem is not null)
-            .Select(static one => new Rejection(one.Kind, one.Problem!.Reason, one.Problem.Fix))];
+            .Select(static one => new Rejection(one.Kind, one.Problem!.Message, one.Problem.Fix))];
     }
 
     private ChainVerdict ByGo(IEnumerable<X509Certificate2> sent, IEnumerable<X509Certificate2> trusted) => ChainVerifier.Verify(
@@ -177,7 +178,7 @@ internal sealed class ChainTrial
         path.Select(check).FirstOrDefault(static problem => problem is not null);
 
     private static Problem? ProblemOf(ChainVerdict verdict) =>
-        verdict.Refusal is { } refusal ? new(refusal.Error, FixFor(refusal.Rule)) : null;
+        verdict.Refusal is { } refusal ? new(refusal.Message, FixFor(refusal.Rule)) : null;
 
     private static string FixFor(CertificateRule rule) => rule switch
     {
@@ -185,6 +186,4 @@ internal sealed class ChainTrial
         CertificateRule.Expired or CertificateRule.NotYetValid => $"check this machine's clock; if it is right, {SignAgain}",
         _ => $"{SignAgain}, for servers, by a CA whose path length allows one more",
     };
-
-    private sealed record Problem(string Reason, string Fix);
 }

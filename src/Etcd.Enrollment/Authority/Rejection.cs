@@ -1,7 +1,9 @@
+using Etcd.Foundation.Remedies;
+
 namespace Etcd.Enrollment.Authority;
 
 /// <summary>Why one kind of client rejects the chain that the members send.</summary>
-internal sealed record Rejection(ClientKind Kind, string Reason, string Fix)
+internal sealed record Rejection(ClientKind Kind, string Message, string Fix) : Problem(Message, Fix)
 {
     /// <summary>Such clients reject many a sound root, which nobody here can change.</summary>
     public bool IsStrict => Kind is ClientKind.StrictOpenSsl or ClientKind.StrictJava;
@@ -10,7 +12,7 @@ internal sealed record Rejection(ClientKind Kind, string Reason, string Fix)
     /// <param name="file">What those clients trust.</param>
     public static string Describe(IReadOnlyList<Rejection> all, string file)
     {
-        ClientKind[] kinds = [.. all.Where(one => one.Reason == all[0].Reason).Select(static one => one.Kind)];
+        ClientKind[] kinds = [.. all.Where(one => one.Message == all[0].Message).Select(static one => one.Kind)];
         string clients = kinds switch
         {
             [ClientKind.Go, ..] => "clients",
@@ -19,6 +21,6 @@ internal sealed record Rejection(ClientKind Kind, string Reason, string Fix)
             [ClientKind.StrictOpenSsl, ..] => "clients on Python 3.13 or later",
             _ => "clients on Java",
         };
-        return $"{clients} that trust {file} would reject the members: {all[0].Reason}";
+        return $"{clients} that trust {file} would reject the members: {all[0].Message}";
     }
 }

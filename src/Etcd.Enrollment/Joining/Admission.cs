@@ -7,6 +7,7 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Remedies;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
@@ -51,8 +52,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
 
     /// <summary>The checks of the peer listeners, for a certificate and its caller's address: null, or why they reject it. Without them
     /// no member rejoins.</summary>
-    public Func<X509Certificate2, IPAddress, Task<(string Error, string Fix)?>> CheckPeerAsync { get; init; } =
-        static (_, _) => Task.FromResult<(string, string)?>(("this member cannot check certificates", "ask another member"));
+    public Func<X509Certificate2, IPAddress, Task<Problem?>> CheckPeerAsync { get; init; } =
+        static (_, _) => Task.FromResult<Problem?>(new("this member cannot check certificates", "ask another member"));
 
     /// <param name="shown">The caller's certificate, not verified yet.</param>
     internal async Task<JoinResponse> DecideAsync(JoinRequest request, X509Certificate2? shown, IPEndPoint caller)

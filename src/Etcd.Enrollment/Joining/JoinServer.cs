@@ -52,7 +52,7 @@ public sealed class JoinServer(Admission admission, ManagedPair identity, TimePr
         catch (PkiException failure)
         {
             admission.Audit.Reject(
-                new PeerRequest(Verbs.MemberJoin, caller), "cannot serve a join request", failure.Message, failure.Cure ?? "");
+                new PeerRequest(Verbs.MemberJoin, caller), "cannot serve a join request", failure.Message, failure.Fix);
         }
         catch (Exception failure) when (
             failure is IOException or AuthenticationException or OperationCanceledException or CryptographicException)

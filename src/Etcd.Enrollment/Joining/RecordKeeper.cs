@@ -75,7 +75,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
 
     private IEnumerable<HealthProblem> FindProblems() => _failure is not { } cause ? [] :
     [
-        new HealthProblem(HealthLevel.Warning, "cannot record its peers, which it needs to rejoin if it loses its data")
+        new HealthProblem(Severity.Warning, "cannot record its peers, which it needs to rejoin if it loses its data")
         {
             Cause = cause,
             Fix = $"let the server's user write to {Path.GetDirectoryName(_path)}",

@@ -25,28 +25,28 @@ internal static class CertificateHealth
     private static IEnumerable<HealthProblem> Renewal(CertificateKeeper keeper)
     {
         if (keeper.Failure is { } failure)
-            yield return new HealthProblem(HealthLevel.Error, "cannot renew its certificates") { Cause = failure.Cause, Fix = failure.Fix };
+            yield return new HealthProblem(Severity.Error, "cannot renew its certificates") { Cause = failure.Message, Fix = failure.Fix };
     }
 
     private static IEnumerable<HealthProblem> Rotation(CertificateKeeper keeper, IssuedList list)
     {
         if (list.StolenGeneration != 0)
-            yield return Run(HealthLevel.Error, "is in a rotation for stolen keys that is not complete", "pki", "rotate");
+            yield return Run(Severity.Error, "is in a rotation for stolen keys that is not complete", "pki", "rotate");
         else if (keeper.Authority is { AwaitsCompany: true })
-            yield return Run(HealthLevel.Warning, "waits for the company to sign its new CA", s_request) with { Fix = CompanySteps.GoOn };
+            yield return Run(Severity.Warning, "waits for the company to sign its new CA", s_request) with { Fix = CompanySteps.GoOn };
         else if (keeper.Authority is { Next: not null } authority)
-            yield return Run(HealthLevel.Warning, $"is at step {(int)authority.Step} of 4 of a rotation of the CAs", "pki", "rotate");
+            yield return Run(Severity.Warning, $"is at step {(int)authority.Step} of 4 of a rotation of the CAs", "pki", "rotate");
     }
 
     private static IEnumerable<HealthProblem> Expiry(CertificateKeeper keeper)
     {
         if (keeper.Authority is null)
-            yield return new HealthProblem(HealthLevel.Unknown, "cannot tell when its CAs expire") { Fix = "make --ca-dir readable" };
+            yield return new HealthProblem(Severity.Unknown, "cannot tell when its CAs expire") { Fix = "make --ca-dir readable" };
         if (keeper.CaExpiry is { } day)
-            yield return Run(HealthLevel.Warning, $"has CAs that expire on {day}", "pki", "rotate");
+            yield return Run(Severity.Warning, $"has CAs that expire on {day}", "pki", "rotate");
         if (keeper.BridgeExpiry is { } last)
         {
-            yield return new HealthProblem(HealthLevel.Warning, $"serves programs that know only an earlier CA, which expires on {last}")
+            yield return new HealthProblem(Severity.Warning, $"serves programs that know only an earlier CA, which expires on {last}")
             {
                 Fix = "restart the clients that have run since before the last rotation, then run: etcdctl pki retire",
             };
@@ -58,13 +58,13 @@ internal static class CertificateHealth
         if (keeper.CompanyExpiry is { } day)
         {
             yield return Run(
-                keeper.HasCompanyExpired ? HealthLevel.Error : HealthLevel.Warning,
+                keeper.HasCompanyExpired ? Severity.Error : Severity.Warning,
                 $"is rejected from {day} on by clients that trust only the company's root, when its certificate from that root ends",
                 s_request);
         }
         if (keeper.ForbiddenHosts is [_, ..] hosts)
         {
-            yield return new HealthProblem(HealthLevel.Error, "has names that the company's root does not vouch for")
+            yield return new HealthProblem(Severity.Error, "has names that the company's root does not vouch for")
             {
                 Cause = $"its name constraints forbid {string.Join(", ", hosts)}",
                 Fix = "give the member other names, or get a certificate that permits them",
@@ -77,7 +77,7 @@ internal static class CertificateHealth
     {
         if (overdue.Count > 0)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "has clients that have not renewed their certificates in time")
+            yield return new HealthProblem(Severity.Warning, "has clients that have not renewed their certificates in time")
             {
                 NamesUsers = true,
                 Cause = string.Join(
@@ -90,7 +90,7 @@ internal static class CertificateHealth
         if (keyless.Length > 0)
         {
             yield return new HealthProblem(
-                HealthLevel.Warning, "has clients without a key since a revocation or a rotation for stolen keys")
+                Severity.Warning, "has clients without a key since a revocation or a rotation for stolen keys")
             {
                 NamesUsers = true,
                 Cause = string.Join(", ", keyless),
@@ -103,7 +103,7 @@ internal static class CertificateHealth
     {
         if (failure is not null)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "cannot update the list of certified keys")
+            yield return new HealthProblem(Severity.Warning, "cannot update the list of certified keys")
             {
                 Cause = failure,
                 Fix = "it tries again, and needs a quorum for that",
@@ -119,7 +119,7 @@ internal static class CertificateHealth
             [.. clients.Where(one => !list.KeysOf(Holder.Client(one.Client, one.Generation)).Any()).Select(static one => one.Client)];
         if (names.Length > 0)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "has clients without a listed key, and knows them by their names alone")
+            yield return new HealthProblem(Severity.Warning, "has clients without a listed key, and knows them by their names alone")
             {
                 NamesUsers = true,
                 Cause = string.Join(", ", names.Order(StringComparer.Ordinal)),
@@ -128,6 +128,6 @@ internal static class CertificateHealth
         }
     }
 
-    private static HealthProblem Run(HealthLevel level, string summary, params string[] command) =>
+    private static HealthProblem Run(Severity level, string summary, params string[] command) =>
         new(level, summary) { Fix = ShellLine.Of($"etcdctl {command}"), Etcdctl = command };
 }

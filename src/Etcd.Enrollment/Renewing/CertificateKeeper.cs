@@ -5,6 +5,7 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Remedies;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -23,7 +24,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
 
     private readonly Lock _lock = new();
     private volatile ClusterAuthority? _authority;
-    private volatile RenewalFailure? _failure;
+    private volatile Problem? _failure;
     private volatile OwnKeys? _keys;
     private ulong _memberId;
     private long _renewals;
@@ -32,7 +33,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     public ClusterAuthority? Authority => _authority;
 
     /// <summary>Why the last check failed, with the fix; null if it did not.</summary>
-    public RenewalFailure? Failure => _failure;
+    public Problem? Failure => _failure;
 
     /// <inheritdoc cref="MemberPki.TlsMaxVersion"/>
     internal string TlsMaxVersion { get; init; } = "";
@@ -108,7 +109,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     {
         lock (_lock)
         {
-            RenewalFailure? failure = null;
+            Problem? failure = null;
             try
             {
                 ClusterAuthority stored = _authority = ReadOwn();
@@ -124,8 +125,8 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             }
             catch (PkiException error)
             {
-                failure = new RenewalFailure(
-                    error.Message, error.Cure ?? "make room on that disk, and let the server's user write to that folder");
+                failure = new Problem(
+                    error.Message, error.FixOr("make room on that disk, and let the server's user write to that folder"));
             }
             if (failure is not null && _failure is null)
                 log.Error("cannot renew certificates", ("error", failure.ToString()));
@@ -187,10 +188,4 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             Interlocked.Increment(ref _renewals);
         log.Info(isCertificate ? "renewed certificate" : "wrote CA bundle", ("file", file), ("reason", reason));
     }
-}
-
-/// <summary>Why a member's files are not as they should be.</summary>
-public sealed record RenewalFailure(string Cause, string Fix)
-{
-    public override string ToString() => $"{Cause}; {Fix}";
 }

@@ -4,6 +4,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Remedies;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -111,7 +112,7 @@ internal sealed class MemberKeyFiles(MemberPki pki)
         }
         catch (Exception failure) when (failure is PkiException or IOException or UnauthorizedAccessException)
         {
-            _linkProblem = new(HealthLevel.Warning, "cannot put root's key into memory, so etcdctl.env does not work on its machine")
+            _linkProblem = new(Severity.Warning, "cannot put root's key into memory, so etcdctl.env does not work on its machine")
             {
                 Cause = failure.Message,
                 Fix = "correct that, and restart it",
@@ -167,9 +168,9 @@ internal sealed class MemberKeyFiles(MemberPki pki)
         {
             string fix = failure switch
             {
-                KeyException key => key.Fix,
                 CorruptException => "put a copy of that file back; if there is none, delete it",
-                _ => (failure as PkiException)?.Cure ?? "make room on that disk, and let the server's user write to that folder",
+                FixableException { Fix.Length: > 0 } known => known.Fix,
+                _ => "make room on that disk, and let the server's user write to that folder",
             };
             return _files.Exists(path) ? new(path, isPlain, new($"cannot seal {path}: {failure.Message}", fix)) : null;
         }

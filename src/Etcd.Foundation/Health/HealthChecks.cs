@@ -55,7 +55,7 @@ public sealed class HealthChecks
             HealthProblem[] problems = [.. check.FindProblems()];
             return problems.Length > 0 || check.LateRefresh.IsCompleted ? problems :
             [
-                new HealthProblem(HealthLevel.Unknown, $"has not finished the check {check.Name}")
+                new HealthProblem(Severity.Unknown, $"has not finished the check {check.Name}")
                 {
                     Fix = "ask again; if this stays, the disk or service that the check uses does not respond",
                 },
@@ -66,7 +66,7 @@ public sealed class HealthChecks
             // One broken check must neither hide the others nor pass.
             return
             [
-                new HealthProblem(HealthLevel.Unknown, $"could not run the check {check.Name}")
+                new HealthProblem(Severity.Unknown, $"could not run the check {check.Name}")
                 {
                     Cause = failure.Message,
                     Fix = "if the member is not stopping, report this as a bug",

@@ -1,20 +1,5 @@
 namespace Etcd.Foundation.Health;
 
-/// <summary>How a check came out. The numbers are the values of the metric <c>etcd_health_check</c>.</summary>
-public enum HealthLevel
-{
-    Ok = 0,
-
-    /// <summary>It could not be checked. That never counts as healthy.</summary>
-    Unknown = 1,
-
-    /// <summary>It works, and will fail if nobody acts.</summary>
-    Warning = 2,
-
-    /// <summary>It does not work.</summary>
-    Error = 3,
-}
-
 /// <summary>What is at risk when a check fails.</summary>
 public enum HealthRisk
 {
@@ -37,7 +22,7 @@ public enum HealthRisk
 /// <summary>One thing that a check has found, or could not look at.</summary>
 /// <param name="Summary">Continues "member a …", without a full stop: "cannot write its audit log". Everybody who reaches the member can
 /// read it, so it has no path, URL, address, key or user name. It stays the same while the problem does.</param>
-public sealed record HealthProblem(HealthLevel Level, string Summary)
+public sealed record HealthProblem(Severity Level, string Summary)
 {
     /// <summary>The details, for root and for the log.</summary>
     public string Cause { get; init; } = "";
@@ -58,5 +43,5 @@ public sealed record HealthProblem(HealthLevel Level, string Summary)
 /// <summary>What one check has found; no problems mean that it has looked and passed.</summary>
 public sealed record HealthResult(string Check, HealthRisk Risk, IReadOnlyList<HealthProblem> Problems)
 {
-    public HealthLevel Level => Problems.Count == 0 ? HealthLevel.Ok : Problems.Max(static problem => problem.Level);
+    public Severity Level => Problems.Count == 0 ? Severity.Ok : Problems.Max(static problem => problem.Level);
 }

@@ -78,7 +78,7 @@ internal sealed class CallRoute : RequestRoute
     /// <summary>An answer of nothing but a status: head and trailers in one.</summary>
     public HeaderList WithStatus(GrpcStatus status, TimeSpan retryAfter)
     {
-        HeaderField[] fix = _connection.Application.Gate.FixFor(status) is { } text ? [new(GrpcHeaders.Cure, StatusMessage.Encode(text))] : [];
+        HeaderField[] fix = _connection.Application.Gate.FixFor(status) is { } text ? [new(GrpcHeaders.Fix, StatusMessage.Encode(text))] : [];
         HeaderField[] pushback = retryAfter > TimeSpan.Zero ? [new(GrpcHeaders.RetryPushback, retryAfter.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture))] : [];
         return new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status), .. fix, .. pushback]);
     }

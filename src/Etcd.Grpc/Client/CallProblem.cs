@@ -30,7 +30,7 @@ internal static class CallProblem
             ? OfTransport(cause, problem)
             : new RpcException(new GrpcStatus((StatusCode)status.StatusCode, status.Detail), problem)
             {
-                Cure = problem.Trailers.GetValue(GrpcHeaders.Cure) is { } fix ? Uri.UnescapeDataString(fix) : null,
+                Fix = problem.Trailers.GetValue(GrpcHeaders.Fix) is { } fix ? Uri.UnescapeDataString(fix) : null,
             };
     }
 

@@ -12,7 +12,7 @@ public sealed class RpcException : Exception
     public GrpcStatus Status { get; }
 
     /// <summary>What helps, in the server's words; null if it names nothing.</summary>
-    public string? Cure { get; init; }
+    public string? Fix { get; init; }
 
     /// <summary>The server that said so, as the caller named it; null if that is not known.</summary>
     public string? Endpoint { get; set; }

@@ -78,7 +78,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     {
         if (_failure is { } failure)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "cannot copy its audit checkpoints to the archive")
+            yield return new HealthProblem(Severity.Warning, "cannot copy its audit checkpoints to the archive")
             {
                 Cause = failure.Message,
                 Fix = $"the member must be able to create objects under {ArchivedCheckpoints.Root}/ in it: {failure.Fix}",
@@ -86,7 +86,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
         }
         if (_conflict is { } conflict)
         {
-            yield return new HealthProblem(HealthLevel.Warning, "has an audit log that contradicts the archive")
+            yield return new HealthProblem(Severity.Warning, "has an audit log that contradicts the archive")
             {
                 Cause = conflict,
                 Fix = "its files were set back or copied, or its last run could not save its checkpoint, as on a full disk; "

@@ -96,7 +96,7 @@ internal sealed class Expiries(Func<IEnumerable<Expiry>> list, TimeProvider cloc
             from one in list()
             let now = clock.GetUtcNow()
             where !one.HasOwnCheck && one.NeedsAction(now)
-            select new HealthProblem(HealthLevel.Warning, one.Summarize(now)) { Cause = one.Cause, Fix = one.Fix }, refresh);
+            select new HealthProblem(Severity.Warning, one.Summarize(now)) { Cause = one.Cause, Fix = one.Fix }, refresh);
     }
 
     public async Task RunAsync(CancellationToken cancellationToken)

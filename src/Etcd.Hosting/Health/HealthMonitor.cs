@@ -33,7 +33,7 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
                 .OrderByDescending(static each => each.Problem.Level),
         ];
         // Right after a start, features have not looked at their files yet.
-        (string Check, HealthProblem Problem)[] news = [.. found.Where(each => _hasLooked || each.Problem.Level != HealthLevel.Unknown)];
+        (string Check, HealthProblem Problem)[] news = [.. found.Where(each => _hasLooked || each.Problem.Level != Severity.Unknown)];
         HashSet<(string Check, string Summary)> present = [.. news.Select(static each => (each.Check, each.Problem.Summary))];
         foreach ((string check, HealthProblem problem) in news.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
         {

@@ -15,7 +15,7 @@ internal static class UnfinishedChanges
         member.Health.Add("settings-address", HealthRisk.Service, () => FindStaleAddress(options.Member.PeerUrls, member));
         member.Health.Add("encryption-recovery-key", HealthRisk.Security, () => !hasRecoveryKey ? [] :
         [
-            new HealthProblem(HealthLevel.Warning, "runs with the private recovery key")
+            new HealthProblem(Severity.Warning, "runs with the private recovery key")
             {
                 Fix = "when the status says done, remove it from --encryption-key, restart the member, and take the file offline. "
                     + "Keep it: the backups of a lost key need it until --archive-retention has passed",
@@ -28,7 +28,7 @@ internal static class UnfinishedChanges
     {
         if (member.Cluster.Current.Find(member.MemberId) is { } listed && !listed.PeerUrls.Intersect(own).Any())
         {
-            yield return new HealthProblem(HealthLevel.Warning, "is listed under another peer URL than its settings have")
+            yield return new HealthProblem(Severity.Warning, "is listed under another peer URL than its settings have")
             {
                 Cause = $"the other members call {string.Join(',', listed.PeerUrls)}",
                 Fix = ShellLine.Of($"if it has moved: etcdctl member update {listed.Id:x} --peer-urls={string.Join(',', own)}"),

@@ -26,7 +26,7 @@ internal static class JoinLayer
         var admission = new Admission(run.Member, setup, TimeProvider.System, log)
         {
             Audit = audit,
-            CheckPeerAsync = async (shown, caller) => await tls.CheckPeerAsync(shown, caller) is { } no ? (no.Error, no.Fix) : null,
+            CheckPeerAsync = async (shown, caller) => await tls.CheckPeerAsync(shown, caller),
         };
         var server = new JoinServer(admission, KeeperSetup.FilesOf(options, setup.CaDirectory).Peer, TimeProvider.System, log);
         return next => Divert(server, next);

@@ -76,7 +76,7 @@ internal sealed class TransportPolicies : IDisposable
                 continue;
             CheckDialling(options, policy, peersShareFiles);
             if (peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
-                throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Fix);
+                throw new BootException($"its own peer port would reject its peer certificate: {refusal.Message}", refusal.Fix);
             // A managed member issues that certificate for its URLs when it starts.
             if (options.CaDir.Length == 0)
                 wrongPeerName = FindWrongPeerName(options, policy);
@@ -92,10 +92,10 @@ internal sealed class TransportPolicies : IDisposable
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
             if (policy.LostAuthority is { } lost)
-                yield return new(HealthLevel.Warning, "would not trust every CA of a file") { Cause = lost.Message, Fix = lost.Fix };
+                yield return new(Severity.Warning, "would not trust every CA of a file") { Cause = lost.Message, Fix = lost.Fix };
             if (policy.ChainProblem is { } unsent)
             {
-                yield return new(HealthLevel.Warning, "may not send the whole chain of a certificate")
+                yield return new(Severity.Warning, "may not send the whole chain of a certificate")
                 {
                     Cause = unsent.Message,
                     Fix = unsent.Fix,
@@ -105,9 +105,9 @@ internal sealed class TransportPolicies : IDisposable
             if (side.Side == TlsSide.Peer
                 && options.CaDir.Length == 0 && NamesPeers(options) && policy.CheckOwnCertificate() is { } refusal)
             {
-                yield return new(HealthLevel.Warning, "would be rejected by peers that have the same CAs and settings")
+                yield return new(Severity.Warning, "would be rejected by peers that have the same CAs and settings")
                 {
-                    Cause = refusal.Error,
+                    Cause = refusal.Message,
                     Fix = refusal.Fix,
                 };
             }

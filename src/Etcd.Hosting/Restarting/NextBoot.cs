@@ -60,7 +60,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         IEnumerable<string> ofSystemd = UnitFiles.HasSystemd && !isMember ? ServiceUnit.FindNeededPaths(unit) : [];
         foreach (string path in ServiceUnit.FindEnvironmentFiles(unit).Concat(ofSystemd).Where(IsMissing))
         {
-            yield return new(HealthLevel.Error, "could not start again: a file that its unit names is missing")
+            yield return new(Severity.Error, "could not start again: a file that its unit names is missing")
             {
                 Cause = $"{path}, which {unit.Name} names, is missing",
                 Fix = $"put it back, or correct the unit: {SystemdService.Command("edit", unit.Name)}",
@@ -69,7 +69,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         string[] families = [.. unit.Values("RestrictAddressFamilies").SelectMany(ServiceUnit.Words)];
         if (unit.Values("Type").LastOrDefault() == "notify" && families is [[not '~', ..], ..] && !families.Contains("AF_UNIX"))
         {
-            yield return new(HealthLevel.Error, "could not start again: it could not tell systemd that it is ready")
+            yield return new(Severity.Error, "could not start again: it could not tell systemd that it is ready")
             {
                 Cause = $"{unit.Name} has Type=notify, and its RestrictAddressFamilies= lacks AF_UNIX",
                 Fix = $"add RestrictAddressFamilies=AF_UNIX with `{SystemdService.Command("edit", unit.Name)}`",
@@ -77,7 +77,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
         }
         if (isMember && unit.IsMasked)
         {
-            yield return new(HealthLevel.Error, "could not start again: its service is masked")
+            yield return new(Severity.Error, "could not start again: its service is masked")
             {
                 Fix = $"run: {SystemdService.Command("unmask", unit.Name)}",
             };
@@ -88,7 +88,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     {
         if (isRunning && UnitFiles.HasSystemd && unit.Values("WantedBy", "[Install]").Any() && !unit.IsEnabled)
         {
-            yield return new(HealthLevel.Unknown, "would not start after a reboot: its service is not enabled")
+            yield return new(Severity.Unknown, "would not start after a reboot: its service is not enabled")
             {
                 Cause = $"{unit.Name} is not enabled, so a reboot does not start it",
                 Fix = $"run `{SystemdService.Command("enable", unit.Name)}`. "
@@ -101,7 +101,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
     {
         if (ListHiddenCredentialFiles() is [_, ..] hidden)
         {
-            yield return new(HealthLevel.Warning, "cannot see how its credentials are bound, so it may not start after a reboot")
+            yield return new(Severity.Warning, "cannot see how its credentials are bound, so it may not start after a reboot")
             {
                 Cause = $"the member's user may not read {string.Join(", ", hidden)}, and so cannot tell how its credentials are bound",
                 Fix = ShellLine.Of($"if that has no plain secret, run: chmod o+rX {hidden:path}"),
@@ -112,7 +112,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             if (isRunning && File.Exists(Path.Join(unit.CredentialFolder, credential.Name)) && IsMissing(credential.Path)
                 && !credential.Path.StartsWith("/etc/credstore", StringComparison.Ordinal))
             {
-                yield return new(HealthLevel.Error, "could not start again: a credential of its unit is missing")
+                yield return new(Severity.Error, "could not start again: a credential of its unit is missing")
                 {
                     Cause = $"{credential.Path}, a credential of its unit, is missing",
                     Fix = credential.IsEncrypted && unit.Name == ServerLaunch.UsualUnit
@@ -123,7 +123,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             else if (credential.FindBootRegisters() is [_, ..] registers)
             {
                 // Stored by sharp.6: credentials that are bound to Secure Boot.
-                yield return new(HealthLevel.Warning, "would not start after an update of Secure Boot: a credential is bound to it")
+                yield return new(Severity.Warning, "would not start after an update of Secure Boot: a credential is bound to it")
                 {
                     Cause = $"{credential.Path} is bound to PCR {string.Join(" and ", registers)} of the TPM, so an update of "
                         + "Secure Boot or of the firmware locks it",
@@ -160,7 +160,7 @@ internal sealed class NextBoot(UnitFiles unit, IEnumerable<string> paths, bool i
             yield break;
         bool removesAtStop = unit.IsOn("RemoveIPC") && lost.Any(static path => path.StartsWith("/dev/shm/", StringComparison.Ordinal));
         yield return new(
-            isRunning ? HealthLevel.Unknown : HealthLevel.Warning, "may not start after a reboot: it needs a file that a reboot deletes")
+            isRunning ? Severity.Unknown : Severity.Warning, "may not start after a reboot: it needs a file that a reboot deletes")
         {
             Cause = $"a reboot deletes {string.Join(", ", lost)}{(removesAtStop ? ", and RemoveIPC= does so at each stop" : "")}",
             Fix = "bind a secret with `etcd secret set`, and move other files to a disk. If another unit writes them at each boot, add "

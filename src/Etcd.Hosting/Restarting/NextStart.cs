@@ -67,7 +67,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         bool hasBegun = Preflight.HasBegun(RealFileSystem.Instance, next.Member);
         if (IsRunning && !(hasBegun && File.Exists(next.Member.DatabasePath) && present?.UsesFoldersOf(next) != false))
         {
-            yield return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
+            yield return new(Severity.Error, "could not start again on its data: the files are gone from its data directory")
             {
                 Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing, or is not the one in use",
                 Fix = "do not stop it; save a snapshot from it. Then undo the move, the mount or the change of its settings. A copy lacks "
@@ -77,7 +77,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         else if (!hasBegun && FindFormerMember() is { } record)
         {
             bool rejoins = record.Peers.Count > 0 && next.Member.RepairsItself;
-            yield return new(rejoins ? HealthLevel.Warning : HealthLevel.Error, "has lost its data")
+            yield return new(rejoins ? Severity.Warning : Severity.Error, "has lost its data")
             {
                 Cause = $"this member has run, and {next.Member.LogDirectory} has no log{(rejoins ? ", so it will rejoin" : "")}",
                 Fix = "correct its data directory, or put the data back; a lone member is restored with `etcdutl restore`",
@@ -250,7 +250,7 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         if (wrongPeerName is not null && hasPeers)
         {
             yield return new(
-                present is null ? HealthLevel.Warning : HealthLevel.Error,
+                present is null ? Severity.Warning : Severity.Error,
                 "could not be reached after its next start: its peer certificate does not cover its peer URL")
             {
                 Cause = wrongPeerName,
@@ -266,12 +266,12 @@ internal sealed class NextStart(ServerOptions next, PresentStart? present, Logge
         if (!next.Member.ForceNewCluster || present is { HasPeers: false })
             yield break;
         yield return ReferenceEquals(next, present?.Options)
-            ? new(HealthLevel.Unknown, "would remove all other members at its next start, unless its flags have been changed")
+            ? new(Severity.Unknown, "would remove all other members at its next start, unless its flags have been changed")
             {
                 Cause = "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER",
                 Fix = "remove that from its unit file or environment, then restart it",
             }
-            : new(IsRunning ? HealthLevel.Error : HealthLevel.Warning, "would remove all other members at its next start")
+            : new(IsRunning ? Severity.Error : Severity.Warning, "would remove all other members at its next start")
             {
                 Cause = "force-new-cluster is set, so the next start removes all other members",
                 Fix = "unless you want that, remove it from the settings before the member starts",

@@ -20,7 +20,7 @@ internal sealed class NextStartMonitor(PresentStart present)
     private static readonly string[] s_openSsl = ["libssl.so.3", "libssl.so.4", "libssl.so.1.1"];
 
     /// <summary>The member checks its key with the secrets of its start, such as a token that has ended since.</summary>
-    private static readonly HealthProblem s_needsRestart = new(HealthLevel.Warning, "cannot use its encryption key until it is restarted")
+    private static readonly HealthProblem s_needsRestart = new(Severity.Warning, "cannot use its encryption key until it is restarted")
     {
         Fix = "restart it; `etcd check` has passed with its new settings and credentials",
     };
@@ -38,7 +38,7 @@ internal sealed class NextStartMonitor(PresentStart present)
     {
         present.Member.Health.Add("start-files", HealthRisk.Restart, () => _problems, Refresh.RunAsync);
         present.Member.Health.Revise = (check, problem) =>
-            check == "encryption-key" && problem.Level != HealthLevel.Warning && _unit is { HasProvedChange: true }
+            check == "encryption-key" && problem.Level != Severity.Warning && _unit is { HasProvedChange: true }
                 ? s_needsRestart
                 : problem;
     }
@@ -56,8 +56,8 @@ internal sealed class NextStartMonitor(PresentStart present)
         HealthProblem[] all = [.. StartFinding.Collect(("settings", FindProblems)).Select(static finding => finding.Problem)];
         _problems =
         [
-            .. all.Where(static each => each.Level == HealthLevel.Error).Take(1),
-            .. all.Where(static each => each.Level != HealthLevel.Error).DistinctBy(static each => each.Summary),
+            .. all.Where(static each => each.Level == Severity.Error).Take(1),
+            .. all.Where(static each => each.Level != Severity.Error).DistinctBy(static each => each.Summary),
         ];
     }
 
@@ -96,7 +96,7 @@ internal sealed class NextStartMonitor(PresentStart present)
         {
             return
             [
-                new(HealthLevel.Error, "would not be backed up after its next start: the archive in its new settings does not work")
+                new(Severity.Error, "would not be backed up after its next start: the archive in its new settings does not work")
                 {
                     Cause = failure is ArchiveException ? failure.Message : $"no response within {s_archiveLimit.TotalSeconds:0} s",
                     Fix = "correct its archive-url; `etcd check` on its machine says more",

@@ -71,17 +71,17 @@ internal sealed class OwnUnit
             && TimeProvider.System.GetUtcNow().UtcDateTime - stamps.ReadRecordTime() < s_proofLifetime;
         doubt = verdict switch
         {
-            RecordedVerdict.PassedWithNewSecrets => new(HealthLevel.Warning, "has a new secret that it neither uses nor checks yet")
+            RecordedVerdict.PassedWithNewSecrets => new(Severity.Warning, "has a new secret that it neither uses nor checks yet")
             {
                 Fix = $"run as root: {CheckCommand} && {SystemdService.Command("restart", _name)}",
             },
             RecordedVerdict.Broken => new(
-                HealthLevel.Error, $"could not start again: `{CheckCommand}` has found that systemd cannot set up its unit")
+                Severity.Error, $"could not start again: `{CheckCommand}` has found that systemd cannot set up its unit")
             {
                 Fix = $"do not stop it; run `{CheckCommand}` as root on its machine, and follow its advice",
             },
             RecordedVerdict.None when changed is null && !(isSameUnit && isSameVariables) => new(
-                HealthLevel.Unknown, $"has a changed unit, setting or credential; only root can try it, with `{CheckCommand}` there")
+                Severity.Unknown, $"has a changed unit, setting or credential; only root can try it, with `{CheckCommand}` there")
             {
                 Fix = $"run `{CheckCommand}` as root on its machine",
             },

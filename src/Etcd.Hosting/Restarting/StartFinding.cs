@@ -16,7 +16,7 @@ internal sealed record StartFinding(string Need, HealthProblem Problem)
         string summary = problem is TlsConfigException
             ? "would reject every caller after its next start: a CA file or revocation list is invalid"
             : "could not start again: something that its settings name is missing or invalid";
-        return new(need, new HealthProblem(HealthLevel.Error, summary) { Cause = failure.Message, Fix = failure.Fix });
+        return new(need, new HealthProblem(Severity.Error, summary) { Cause = failure.Message, Fix = failure.Fix });
     }
 
     /// <summary>Runs every check, so that one failure does not hide the next.</summary>

@@ -41,7 +41,8 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
             catch (Exception failure) when (failure is KubernetesException or PkiException or EtcdException)
             {
                 failures.Add(failure as KubernetesException ?? new KubernetesException(
-                    $"client {name}: {failure.Message}", (failure as PkiException)?.Cure ?? "check its roles in the chart's values"));
+                    $"client {name}: {failure.Message}",
+                    failure is PkiException { Fix.Length: > 0 } known ? known.Fix : "check its roles in the chart's values"));
             }
         }
         if (failures.Count > 0)

@@ -20,7 +20,7 @@ internal sealed class Outage(string summary, TimeProvider clock)
     {
         _since = failure is null ? null : _since ?? clock.GetTimestamp();
         _problem = _since is { } since && clock.GetElapsedTime(since) >= s_tolerated
-            ? new HealthProblem(HealthLevel.Warning, summary) { Cause = failure!.Message, Fix = failure.Fix }
+            ? new HealthProblem(Severity.Warning, summary) { Cause = failure!.Message, Fix = failure.Fix }
             : null;
     }
 }

@@ -133,7 +133,7 @@ internal sealed class PodMember(
         if (!member.HasLeader)
             return "this member has no leader; start the other pods, or if they were scaled away, set the former replicas again";
         string problems = string.Join("; it ", member.Health.Run().SelectMany(static check => check.Problems)
-            .Where(static problem => problem.Level >= HealthLevel.Warning).OrderByDescending(static problem => problem.Level)
+            .Where(static problem => problem.Level >= Severity.Warning).OrderByDescending(static problem => problem.Level)
             .Select(static problem => problem.Summary));
         return problems.Length == 0 ? null
             : $"this member {problems}; run: "

@@ -28,7 +28,7 @@ internal sealed class RolloutGate(IMember member, string peerUrl, Func<ulong, bo
         if (TryOpen() || !member.IsReady || clock.GetElapsedTime(_started) < s_tolerated)
             yield break;
         IReadOnlyList<string> listed = member.Cluster.Current.Find(member.MemberId)?.PeerUrls ?? [];
-        yield return new(HealthLevel.Warning, $"{Summary}, so its pod is not ready")
+        yield return new(Severity.Warning, $"{Summary}, so its pod is not ready")
         {
             Cause = $"it advertises {peerUrl}, and its peers dial {string.Join(", ", listed)}",
             Fix = listed.Contains(peerUrl)

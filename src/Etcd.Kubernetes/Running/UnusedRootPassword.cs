@@ -16,7 +16,7 @@ internal static class UnusedRootPassword
         if (password.Length == 0 || !member.IsReady || member.Auth.Current.Enabled)
             yield break;
         string addRoot = member.Auth.Current.Users.ContainsKey("root") ? "" : "etcdctl user add root && ";
-        yield return new(HealthLevel.Warning, "is given a password for root, but authentication is off")
+        yield return new(Severity.Warning, "is given a password for root, but authentication is off")
         {
             Fix = $"when the clients have their passwords, run: {addRoot}etcdctl auth enable",
         };

@@ -78,7 +78,7 @@ public sealed class Bundler
         IReadOnlyList<X509Certificate2> given = LeafFirst(certificates);
         X509Certificate2 leaf = given[0];
         if (key is not null && !key.Matches(leaf.PublicKey))
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithCure("-key is not the key of -cert");
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithFix("-key is not the key of -cert");
         if (CertificateSignature.IsSelfSigned(leaf))
             throw new PkiException(PkiErrorCategory.Certificate, PkiReason.SelfSigned);
         if (flavor == BundleFlavor.Force)
@@ -101,7 +101,7 @@ public sealed class Bundler
         catch (PkiException error)
         {
             log.Error($"{name} failed to load: {error.Message}");
-            throw new PkiException(category, PkiReason.ReadFailed, error.Message, error.Cure);
+            throw new PkiException(category, PkiReason.ReadFailed, error.Message, error.Fix);
         }
         try
         {
@@ -110,7 +110,7 @@ public sealed class Bundler
         catch (PkiException error)
         {
             log.Error($"failed to parse {name}: {error.Line}");
-            throw new PkiException(category, PkiReason.ParseFailed).WithCure($"{path} must hold certificates in PEM form");
+            throw new PkiException(category, PkiReason.ParseFailed).WithFix($"{path} must hold certificates in PEM form");
         }
     }
 

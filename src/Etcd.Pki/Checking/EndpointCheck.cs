@@ -8,6 +8,7 @@ using System.Text;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
@@ -35,7 +36,7 @@ internal sealed class EndpointCheck(
     {
         if (!Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https") || url.Host.Length == 0)
         {
-            Add(FindingLevel.Error, "is not the URL of a member", "write it like https://10.0.0.1:2379");
+            Add(Severity.Error, "is not the URL of a member", "write it like https://10.0.0.1:2379");
             return _findings;
         }
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -52,7 +53,7 @@ internal sealed class EndpointCheck(
         {
             string reason = error is SocketException socket ? socket.Message : "no answer within 5 s";
             Add(
-                FindingLevel.Error, $"cannot be reached: {reason}",
+                Severity.Error, $"cannot be reached: {reason}",
                 ShellLine.Of($"is the member running, and does it listen there? On its machine: ss -ltnp | grep {port}"));
             return _findings;
         }
@@ -67,9 +68,9 @@ internal sealed class EndpointCheck(
     {
         string? answer = await AskHealthAsync(tcp.GetStream(), limit);
         if (answer is null || !answer.StartsWith("HTTP/", StringComparison.Ordinal))
-            Add(FindingLevel.Error, "does not speak clear HTTP; it expects TLS", $"use https: {endpoint.Replace("http://", "https://", StringComparison.Ordinal)}");
+            Add(Severity.Error, "does not speak clear HTTP; it expects TLS", $"use https: {endpoint.Replace("http://", "https://", StringComparison.Ordinal)}");
         else
-            Add(FindingLevel.Warning, "speaks clear HTTP: certificates are not used, and anybody on the network path can read and change the traffic", "give the member --cert-file, --key-file and https URLs; etcdctl pki up writes all of it");
+            Add(Severity.Warning, "speaks clear HTTP: certificates are not used, and anybody on the network path can read and change the traffic", "give the member --cert-file, --key-file and https URLs; etcdctl pki up writes all of it");
     }
 
     private async Task CheckTlsAsync(TcpClient tcp, string host, CancellationToken limit, CancellationToken cancellation)
@@ -114,7 +115,7 @@ internal sealed class EndpointCheck(
         }
         catch (PkiException)
         {
-            Add(FindingLevel.Error, "shows a damaged certificate", "copy the member's certificate file again, byte for byte");
+            Add(Severity.Error, "shows a damaged certificate", "copy the member's certificate file again, byte for byte");
         }
         isClientAsked |= context is not null && (!tls.IsAuthenticated || tls.IsMutuallyAuthenticated);
         string? answer = tls.IsAuthenticated ? await AskHealthAsync(tls, limit) : null;
@@ -155,7 +156,7 @@ internal sealed class EndpointCheck(
             await tcp.ConnectAsync(address, limit.Token);
             if ((await AskHealthAsync(tcp.GetStream(), limit.Token))?.StartsWith("HTTP/", StringComparison.Ordinal) == true)
             {
-                Add(FindingLevel.Error, "speaks clear HTTP, not TLS", $"the member listens with http:// there: give it https:// URLs and --cert-file, --key-file, or use {endpoint.Replace("https://", "http://", StringComparison.Ordinal)}");
+                Add(Severity.Error, "speaks clear HTTP, not TLS", $"the member listens with http:// there: give it https:// URLs and --cert-file, --key-file, or use {endpoint.Replace("https://", "http://", StringComparison.Ordinal)}");
                 return;
             }
         }
@@ -164,7 +165,7 @@ internal sealed class EndpointCheck(
             // The first failure is the one to tell.
         }
         Add(
-            FindingLevel.Error, $"does not complete a TLS handshake: {(error.InnerException ?? error).Message}",
+            Severity.Error, $"does not complete a TLS handshake: {(error.InnerException ?? error).Message}",
             "look at the member's log; its certificate or key may be unreadable"
                 + (MlDsa.IsSupported ? "" : $". If it has ML-DSA: {MlDsa.Problem}"));
     }
@@ -176,21 +177,21 @@ internal sealed class EndpointCheck(
         AlternativeNames names = AlternativeNames.Of(certificate);
         int before = _findings.Count;
         if (authorities.Count == 0)
-            Add(FindingLevel.Warning, $"shows a certificate from \"{SubjectName.FromDer(certificate.IssuerName)}\"; no CA file was given to check it with", "name the CA file too");
+            Add(Severity.Warning, $"shows a certificate from \"{SubjectName.FromDer(certificate.IssuerName)}\"; no CA file was given to check it with", "name the CA file too");
         else if (ChainVerifier.Verify(
             certificate.RawDataMemory, new CertificatePool(seen.Skip(1)), new CertificatePool(authorities), ChainVerifier.ServerUsage, host: null, now.UtcDateTime).Refusal is { Rule: not CertificateRule.Usage } refusal)
-            Add(FindingLevel.Error, DescribeDistrust(certificate, refusal, now), refusal.Rule == CertificateRule.NotYetValid
+            Add(Severity.Error, DescribeDistrust(certificate, refusal, now), refusal.Rule == CertificateRule.NotYetValid
                 ? "on both machines: timedatectl set-ntp true"
                 : "trust the CA of the member's certificate (--cacert), or give the member a certificate of yours");
         if (!HostMatch.Covers(names, host))
         {
             string valid = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
-            Add(FindingLevel.Error, $"shows a certificate for {(valid.Length > 0 ? valid : "no names at all")}, not for {host}: clients that call it so will refuse it", fixes.Reissue("server.pem", certificate, EtcdRole.Server, [host]));
+            Add(Severity.Error, $"shows a certificate for {(valid.Length > 0 ? valid : "no names at all")}, not for {host}: clients that call it so will refuse it", fixes.Reissue("server.pem", certificate, EtcdRole.Server, [host]));
         }
         if (CertificateUsage.Missing(certificate, EtcdRole.Server).Contains("server auth", StringComparer.Ordinal))
-            Add(FindingLevel.Error, "shows a certificate without the usage \"server auth\"", fixes.Reissue("server.pem", certificate, EtcdRole.Server, []));
+            Add(Severity.Error, "shows a certificate without the usage \"server auth\"", fixes.Reissue("server.pem", certificate, EtcdRole.Server, []));
         if (_findings.Count == before)
-            Add(FindingLevel.Fine, $"shows a certificate for {host}, good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}", "");
+            Add(Severity.Ok, $"shows a certificate for {host}, good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}", "");
     }
 
     private static string DescribeDistrust(X509Certificate2 certificate, CertificateRefusal refusal, DateTimeOffset now)
@@ -205,14 +206,14 @@ internal sealed class EndpointCheck(
             return "shows a certificate from a CA that is itself expired or not yet valid";
         return CertificateSignature.IsSelfSigned(certificate)
             ? "shows a self-signed certificate (as --auto-tls makes them), which no CA vouches for"
-            : $"shows a certificate from \"{SubjectName.FromDer(certificate.IssuerName)}\" that the given CAs do not vouch for: {refusal.Error}";
+            : $"shows a certificate from \"{SubjectName.FromDer(certificate.IssuerName)}\" that the given CAs do not vouch for: {refusal.Message}";
     }
 
     private void ReportRefusal(LeafFile? identity, bool isClientAsked)
     {
         if (identity is null)
         {
-            Add(FindingLevel.Error, isClientAsked ? "demands a client certificate, and none was given" : "ends the connection after the handshake, as a member does that demands a client certificate", "name a client certificate and its key too (etcdctl: --cert, --key)");
+            Add(Severity.Error, isClientAsked ? "demands a client certificate, and none was given" : "ends the connection after the handshake, as a member does that demands a client certificate", "name a client certificate and its key too (etcdctl: --cert, --key)");
             return;
         }
         IReadOnlyList<string> missing = CertificateUsage.Missing(identity.Certificate, EtcdRole.Client);
@@ -223,12 +224,12 @@ internal sealed class EndpointCheck(
         string fix = Fixes.ManagedRenewal(identity.Certificate, expired: true) is null
             ? fixes.Reissue(identity.Path, identity.Certificate, EtcdRole.Client, [])
             : "as root, run etcdctl doctor: it says whether this certificate or that member is out of date";
-        Add(FindingLevel.Error, $"refuses the client certificate {identity.Path}: {reason}", fix);
+        Add(Severity.Error, $"refuses the client certificate {identity.Path}: {reason}", fix);
     }
 
     private async Task ReportAnswerAsync(string answer, (LeafFile File, KeyFile Key)? identity, bool isClientAsked, CancellationToken cancellation)
     {
-        Add(FindingLevel.Fine, identity is { } pair && isClientAsked ? $"accepts {pair.File.Path}" : "answers", "");
+        Add(Severity.Ok, identity is { } pair && isClientAsked ? $"accepts {pair.File.Path}" : "answers", "");
         CheckClock(answer);
         if (identity is not { } known || !isClientAsked || findUser is null)
             return;
@@ -238,11 +239,11 @@ internal sealed class EndpointCheck(
             return;
         if (commonName.Length == 0)
         {
-            Add(FindingLevel.Warning, "authentication is on, and the certificate has no common name: only callers with a password get in",
+            Add(Severity.Warning, "authentication is on, and the certificate has no common name: only callers with a password get in",
                 "that is right for a proxy; for another client, use a certificate whose common name is a user");
             return;
         }
-        Add(FindingLevel.Error, complaint, $"{Fixes.AddUser(commonName)}, or use a certificate whose common name is a user");
+        Add(Severity.Error, complaint, $"{Fixes.AddUser(commonName)}, or use a certificate whose common name is a user");
     }
 
     private void CheckClock(string answer)
@@ -252,7 +253,7 @@ internal sealed class EndpointCheck(
             return;
         TimeSpan difference = theirs - clock.GetUtcNow();
         if (difference.Duration() > s_clockTolerance)
-            Add(FindingLevel.Warning, $"has a clock that is {(int)difference.Duration().TotalSeconds} s {(difference > TimeSpan.Zero ? "ahead of" : "behind")} this machine's; certificates may be valid for one and not for the other", "timedatectl set-ntp true, on both");
+            Add(Severity.Warning, $"has a clock that is {(int)difference.Duration().TotalSeconds} s {(difference > TimeSpan.Zero ? "ahead of" : "behind")} this machine's; certificates may be valid for one and not for the other", "timedatectl set-ntp true, on both");
     }
 
     // The head of the answer to GET /health; null if the other side hangs up instead.
@@ -271,5 +272,5 @@ internal sealed class EndpointCheck(
         }
     }
 
-    private void Add(FindingLevel level, string text, string cure) => _findings.Add(new Finding(level, endpoint, text, cure));
+    private void Add(Severity level, string text, string fix) => _findings.Add(new Finding(level, endpoint, text, fix));
 }

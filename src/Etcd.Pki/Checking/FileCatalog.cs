@@ -4,6 +4,7 @@ using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -60,22 +61,22 @@ internal sealed class FileCatalog
         catch (PkiException error)
         {
             _findings.Add(new Finding(
-                FindingLevel.Error, path, $"cannot be read: {error.Message}",
+                Severity.Error, path, $"cannot be read: {error.Message}",
                 ShellLine.Of($"check the name, and the mode with: ls -l {path:path}")));
             return;
         }
         if (PemItem.DescribeJoined(text) is { } joined)
         {
-            _findings.Add(new Finding(FindingLevel.Error, path, joined, PemItem.JoinedFix));
+            _findings.Add(new Finding(Severity.Error, path, joined, PemItem.JoinedFix));
             return;
         }
         IReadOnlyList<PemItem> blocks = PemItem.ReadAll(text);
         if (blocks.Count > 0 && PemItem.DescribeBroken(text) is { } broken)
-            _findings.Add(new Finding(FindingLevel.Error, path, $"{broken}, which etcd skips", PemItem.BrokenFix));
+            _findings.Add(new Finding(Severity.Error, path, $"{broken}, which etcd skips", PemItem.BrokenFix));
         if (blocks.Count == 0)
         {
             _findings.Add(new Finding(
-                FindingLevel.Error, path, "is not a PEM file: it has no -----BEGIN …----- block",
+                Severity.Error, path, "is not a PEM file: it has no -----BEGIN …----- block",
                 ShellLine.Of($"if it is DER: openssl x509 -inform der -in {path} "
                 + $"-out {Path.ChangeExtension(path, ".pem")} # pkey for a key")));
             return;
@@ -105,14 +106,14 @@ internal sealed class FileCatalog
             IReadOnlyList<X509Certificate2> chain = KeyPair.ReadChain(file, file, out UnusableFileException? damage);
             Leaves.Add(new LeafFile(path, chain[0], [.. chain.Skip(1)], _givenRole ?? GuessRole(path)));
             if (damage is not null)
-                _findings.Add(new Finding(FindingLevel.Warning, path, "has a damaged certificate after its first", CopyAgain));
+                _findings.Add(new Finding(Severity.Warning, path, "has a damaged certificate after its first", CopyAgain));
         }
         catch (UnusableFileException unusable)
         {
             _findings.Add(unusable.Error == CertificateFiles.Malformed
-                ? new Finding(FindingLevel.Error, path, "has a damaged certificate", CopyAgain)
+                ? new Finding(Severity.Error, path, "has a damaged certificate", CopyAgain)
                 : new Finding(
-                    FindingLevel.Error, path, $"has its certificate under another label; etcd will say \"{unusable.Error}\"",
+                    Severity.Error, path, $"has its certificate under another label; etcd will say \"{unusable.Error}\"",
                     "change the labels of its BEGIN and END lines to CERTIFICATE"));
         }
     }
@@ -126,12 +127,12 @@ internal sealed class FileCatalog
         catch (CryptographicException locked)
         {
             _findings.Add(new Finding(
-                FindingLevel.Error, path, "is encrypted and was not opened; Go's etcd and etcdctl never open it", $"it {locked.Message}"));
+                Severity.Error, path, "is encrypted and was not opened; Go's etcd and etcdctl never open it", $"it {locked.Message}"));
         }
         catch (PkiException error)
         {
             _findings.Add(
-                new Finding(FindingLevel.Error, path, $"has a private key that cannot be used: {error.Message}", error.Cure ?? ""));
+                new Finding(Severity.Error, path, $"has a private key that cannot be used: {error.Message}", error.Fix));
         }
         CheckMode(path);
     }
@@ -144,7 +145,7 @@ internal sealed class FileCatalog
         if ((File.GetUnixFileMode(path) & Others) != UnixFileMode.None)
         {
             _findings.Add(new Finding(
-                FindingLevel.Warning, path, "is a private key that every user of this machine can read",
+                Severity.Warning, path, "is a private key that every user of this machine can read",
                 ShellLine.Of($"chmod 600 {path:path}")));
         }
     }

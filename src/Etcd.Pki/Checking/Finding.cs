@@ -1,30 +1,19 @@
 using Etcd.Cli.Text;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
 
-public enum FindingLevel
-{
-    /// <summary>Looked at and fine.</summary>
-    Fine,
-
-    /// <summary>Works today, or works for most.</summary>
-    Warning,
-
-    /// <summary>Will fail.</summary>
-    Error,
-}
-
 /// <summary>One thing that a check has to say.</summary>
 /// <param name="Subject">The file or the endpoint.</param>
 /// <param name="Text">The fact and its consequence, in plain words.</param>
-/// <param name="Cure">The command or step that fixes it; empty if there is nothing to fix.</param>
-public sealed record Finding(FindingLevel Level, string Subject, string Text, string Cure = "")
+/// <param name="Fix">The command or step that fixes it; empty if there is nothing to fix.</param>
+public sealed record Finding(Severity Level, string Subject, string Text, string Fix = "")
 {
     private string LevelName => Level switch
     {
-        FindingLevel.Error => "error",
-        FindingLevel.Warning => "warning",
+        Severity.Error => "error",
+        Severity.Warning => "warning",
         _ => "ok",
     };
 
@@ -32,7 +21,7 @@ public sealed record Finding(FindingLevel Level, string Subject, string Text, st
     public static string ToJson(IReadOnlyList<Finding> findings)
     {
         GoJsonWriter json = new GoJsonWriter().BeginObject()
-            .Name("ok").Boolean(!findings.Any(static finding => finding.Level == FindingLevel.Error))
+            .Name("ok").Boolean(!findings.Any(static finding => finding.Level == Severity.Error))
             .Name("findings").BeginArray();
         foreach (Finding finding in findings)
         {
@@ -40,14 +29,14 @@ public sealed record Finding(FindingLevel Level, string Subject, string Text, st
                 .Member("level", finding.LevelName)
                 .Member("subject", finding.Subject)
                 .Member("text", finding.Text)
-                .MemberIfAny("cure", finding.Cure)
+                .MemberIfAny("cure", finding.Fix)
                 .EndObject();
         }
         return json.EndArray().EndObject() + "\n";
     }
 
-    /// <summary>For people: one line, and a second one with the cure.</summary>
+    /// <summary>For people: one line, and a second one with the fix.</summary>
     public override string ToString() =>
         TerminalText.Printable($"{LevelName,-8}{Subject}: {Text}") + "\n"
-        + (Cure.Length > 0 ? $"        fix: {TerminalText.Printable(Cure)}\n" : "");
+        + (Fix.Length > 0 ? $"        fix: {TerminalText.Printable(Fix)}\n" : "");
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
@@ -30,7 +31,7 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
             .. CheckNames(file),
             .. CheckStrength(file.Path, file.Certificate),
         ];
-        return findings.Count > 0 ? findings : [new Finding(FindingLevel.Fine, file.Path, Describe(file))];
+        return findings.Count > 0 ? findings : [new Finding(Severity.Ok, file.Path, Describe(file))];
     }
 
     public IEnumerable<Finding> CheckAuthority(AuthorityFile file)
@@ -41,20 +42,20 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
             findings.AddRange(CheckDates(file.Path, certificate, isAuthority: true));
             findings.AddRange(CheckStrength(file.Path, certificate));
             if (LacksAlgorithmOf(certificate))
-                findings.Add(new Finding(FindingLevel.Warning, file.Path, "has a CA that this machine cannot use", MlDsa.Problem));
+                findings.Add(new Finding(Severity.Warning, file.Path, "has a CA that this machine cannot use", MlDsa.Problem));
             if (new CertificatePool((X509Certificate2[])[certificate]).Damage is { } damage)
             {
                 findings.Add(new Finding(
-                    FindingLevel.Error, file.Path,
+                    Severity.Error, file.Path,
                     $"has a CA that is not trusted, \"{SubjectName.FromDer(certificate.SubjectName)}\", because it cannot be read: {damage}",
                     "issue that CA certificate again, or remove it from the file"));
             }
             if (CertificateFields.Of(certificate) is { Extensions.AllowsSigning: false })
-                findings.Add(new Finding(FindingLevel.Error, file.Path, "is a CA without the usage \"cert sign\": nothing that it signed is accepted", "make a new CA: cfssl gencert -initca csr.json | cfssljson -bare ca"));
+                findings.Add(new Finding(Severity.Error, file.Path, "is a CA without the usage \"cert sign\": nothing that it signed is accepted", "make a new CA: cfssl gencert -initca csr.json | cfssljson -bare ca"));
         }
         string names = string.Join("; ", file.Certificates.Select(static certificate =>
             $"{SubjectName.FromDer(certificate.SubjectName)}{DescribeKey(certificate)}, good until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd}"));
-        return findings.Count > 0 ? findings : [new Finding(FindingLevel.Fine, file.Path, $"authority {names}")];
+        return findings.Count > 0 ? findings : [new Finding(Severity.Ok, file.Path, $"authority {names}")];
     }
 
     private IEnumerable<Finding> CheckDates(string path, X509Certificate2 certificate, bool isAuthority)
@@ -69,23 +70,23 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         if (now.UtcDateTime < start)
         {
             yield return new Finding(
-                FindingLevel.Error, path, $"is not valid before {start:yyyy-MM-dd HH:mm:ss} UTC; here it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Everybody whose clock agrees with this machine's will refuse it",
+                Severity.Error, path, $"is not valid before {start:yyyy-MM-dd HH:mm:ss} UTC; here it is {now.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Everybody whose clock agrees with this machine's will refuse it",
                 "if this clock is wrong, set it: timedatectl set-ntp true; otherwise the machine that issued the certificate has a clock ahead of time");
         }
         else if (now.UtcDateTime > end && isAuthority && authorities.Any(ca => now.UtcDateTime <= ca.NotAfter.ToUniversalTime()))
         {
             yield return new Finding(
-                FindingLevel.Warning, path, $"has a CA certificate that expired on {end:yyyy-MM-dd HH:mm:ss} UTC, \"{SubjectName.FromDer(certificate.SubjectName)}\"; another CA here is still valid",
+                Severity.Warning, path, $"has a CA certificate that expired on {end:yyyy-MM-dd HH:mm:ss} UTC, \"{SubjectName.FromDer(certificate.SubjectName)}\"; another CA here is still valid",
                 "remove the expired certificate from the file");
         }
         else if (now.UtcDateTime > end)
         {
             yield return new Finding(
-                FindingLevel.Error, path, $"expired on {end:yyyy-MM-dd HH:mm:ss} UTC, {Days(now.UtcDateTime - end)} ago; every handshake with it fails{(isAuthority ? ", and so does everything that it signed" : "")}", mend);
+                Severity.Error, path, $"expired on {end:yyyy-MM-dd HH:mm:ss} UTC, {Days(now.UtcDateTime - end)} ago; every handshake with it fails{(isAuthority ? ", and so does everything that it signed" : "")}", mend);
         }
         else if (end - now.UtcDateTime < soon)
         {
-            yield return new Finding(FindingLevel.Warning, path, $"expires on {end:yyyy-MM-dd}, in {Days(end - now.UtcDateTime)}", mend);
+            yield return new Finding(Severity.Warning, path, $"expires on {end:yyyy-MM-dd}, in {Days(end - now.UtcDateTime)}", mend);
         }
     }
 
@@ -94,34 +95,34 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         X509Certificate2 certificate = file.Certificate;
         if (file.Intermediates.Prepend(certificate).Any(LacksAlgorithmOf))
         {
-            yield return new Finding(FindingLevel.Error, file.Path, "cannot be used or verified on this machine", MlDsa.Problem);
+            yield return new Finding(Severity.Error, file.Path, "cannot be used or verified on this machine", MlDsa.Problem);
             yield break;
         }
         string issuer = SubjectName.FromDer(certificate.IssuerName).ToString();
         if (CertificateSignature.IsSelfSigned(certificate))
         {
             yield return new Finding(
-                IsAlone ? FindingLevel.Warning : FindingLevel.Error, file.Path,
+                IsAlone ? Severity.Warning : Severity.Error, file.Path,
                 "is self-signed; members and clients that verify against a CA refuse it",
                 $"issue it from your CA: {fixes.Reissue(file.Path, certificate, file.Role ?? EtcdRole.Peer, [])}");
             yield break;
         }
         if (authorities.Count == 0)
         {
-            yield return new Finding(FindingLevel.Warning, file.Path, $"is from \"{issuer}\"; without that CA's file its signature was not checked", "name the CA file too");
+            yield return new Finding(Severity.Warning, file.Path, $"is from \"{issuer}\"; without that CA's file its signature was not checked", "name the CA file too");
             yield break;
         }
         // The verifier of servers and clients has the last word.
         if (Refuse(file) is not { } refusal)
             yield break;
         bool isItself = refusal.Certificate.Span.SequenceEqual(certificate.RawDataMemory.Span);
-        bool isInsecure = refusal.Error.Contains("insecure algorithm", StringComparison.Ordinal);
+        bool isInsecure = refusal.Message.Contains("insecure algorithm", StringComparison.Ordinal);
         if (isItself && (isInsecure || refusal.Rule is CertificateRule.Expired or CertificateRule.NotYetValid or CertificateRule.Usage))
             yield break; // The other checks say so.
         if (refusal.Rule == CertificateRule.Sent)
         {
             yield return new Finding(
-                FindingLevel.Error, file.Path, $"has an unusable certificate after its first. The other side will say \"{refusal.Error}\"",
+                Severity.Error, file.Path, $"has an unusable certificate after its first. The other side will say \"{refusal.Message}\"",
                 "remove that certificate from the file, or issue it again");
             yield break;
         }
@@ -130,14 +131,14 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         {
             string whose = isItself ? "cannot be used" : $"depends on the CA certificate \"{SubjectOf(refusal.Certificate)}\", which cannot be used for it";
             yield return new Finding(
-                FindingLevel.Error, file.Path, $"{whose}. The other side will say \"{refusal.Error}\"", isItself ? mend : $"issue that CA certificate again, or issue this one within the rule that the error names: {mend}");
+                Severity.Error, file.Path, $"{whose}. The other side will say \"{refusal.Message}\"", isItself ? mend : $"issue that CA certificate again, or issue this one within the rule that the error names: {mend}");
             yield break;
         }
         bool hasNamesake = authorities.Any(ca => ca.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData));
         string text = hasNamesake
-            ? $"names \"{issuer}\" as its issuer, but the CA of that name here did not sign it: has that CA been made again since? The other side will say \"{refusal.Error}\""
-            : $"is from \"{issuer}\", which is not among the CAs given. The other side will say \"{refusal.Error}\"";
-        yield return new Finding(FindingLevel.Error, file.Path, text, $"trust the CA that issued it, or issue it again: {mend}");
+            ? $"names \"{issuer}\" as its issuer, but the CA of that name here did not sign it: has that CA been made again since? The other side will say \"{refusal.Message}\""
+            : $"is from \"{issuer}\", which is not among the CAs given. The other side will say \"{refusal.Message}\"";
+        yield return new Finding(Severity.Error, file.Path, text, $"trust the CA that issued it, or issue it again: {mend}");
     }
 
     private static SubjectName SubjectOf(ReadOnlyMemory<byte> certificate) => SubjectName.FromDer(X509CertificateLoader.LoadCertificate(certificate.Span).SubjectName);
@@ -164,8 +165,8 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         bool isGatewayOnly = role == EtcdRole.Server && !missing.Contains("server auth", StringComparer.Ordinal);
         string lacks = $"lacks the usage \"{string.Join("\" and \"", missing)}\"";
         yield return isGatewayOnly
-            ? new Finding(FindingLevel.Warning, file.Path, $"{lacks}: with --client-cert-auth the server's own JSON gateway (/v3/…) cannot log in, and neither can a client that uses this file", fixes.Reissue(file.Path, file.Certificate, EtcdRole.Peer, []))
-            : new Finding(FindingLevel.Error, file.Path, $"{lacks}, which a {Word(role)} certificate needs. The other side will say \"certificate specifies an incompatible key usage\" or \"bad certificate\"", fixes.Reissue(file.Path, file.Certificate, role, []));
+            ? new Finding(Severity.Warning, file.Path, $"{lacks}: with --client-cert-auth the server's own JSON gateway (/v3/…) cannot log in, and neither can a client that uses this file", fixes.Reissue(file.Path, file.Certificate, EtcdRole.Peer, []))
+            : new Finding(Severity.Error, file.Path, $"{lacks}, which a {Word(role)} certificate needs. The other side will say \"certificate specifies an incompatible key usage\" or \"bad certificate\"", fixes.Reissue(file.Path, file.Certificate, role, []));
     }
 
     private IEnumerable<Finding> CheckNames(LeafFile file)
@@ -177,12 +178,12 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         string commonName = SubjectName.FromDer(file.Certificate.SubjectName).CommonName;
         if (names.Dns.Count == 0 && names.Addresses.Count == 0)
         {
-            yield return new Finding(FindingLevel.Error, file.Path, $"has no alternative names; the common name \"{commonName}\" is not looked at. Clients will say \"certificate relies on legacy Common Name field, use SANs instead\"", fixes.Reissue(file.Path, file.Certificate, role, hosts.Count > 0 ? hosts : ["ADDRESS"]));
+            yield return new Finding(Severity.Error, file.Path, $"has no alternative names; the common name \"{commonName}\" is not looked at. Clients will say \"certificate relies on legacy Common Name field, use SANs instead\"", fixes.Reissue(file.Path, file.Certificate, role, hosts.Count > 0 ? hosts : ["ADDRESS"]));
             yield break;
         }
         string[] missing = [.. hosts.Where(host => !HostMatch.Covers(names, host))];
         if (missing.Length > 0)
-            yield return new Finding(FindingLevel.Error, file.Path, $"is valid for {string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns))}, not for {string.Join(", ", missing)}", fixes.Reissue(file.Path, file.Certificate, role, missing));
+            yield return new Finding(Severity.Error, file.Path, $"is valid for {string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns))}, not for {string.Join(", ", missing)}", fixes.Reissue(file.Path, file.Certificate, role, missing));
     }
 
     private IEnumerable<Finding> CheckStrength(string path, X509Certificate2 certificate)
@@ -191,11 +192,11 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         // The signature of a trusted certificate is not verified.
         bool isTrusted = authorities.Any(ca => ca.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
         if (!isTrusted && (algorithm.Contains("SHA1", StringComparison.Ordinal) || algorithm.StartsWith("MD", StringComparison.Ordinal)))
-            yield return new Finding(FindingLevel.Error, path, $"is signed with {algorithm}. The other side will say \"cannot verify signature: insecure algorithm {algorithm}\"", "issue it again from a CA with a newer tool: cfssl signs with SHA-256 or better");
+            yield return new Finding(Severity.Error, path, $"is signed with {algorithm}. The other side will say \"cannot verify signature: insecure algorithm {algorithm}\"", "issue it again from a CA with a newer tool: cfssl signs with SHA-256 or better");
         if (CertificateFields.Of(certificate)?.RsaBits is > 0 and < 2048 and var bits)
         {
             yield return new Finding(
-                bits < 1024 ? FindingLevel.Error : FindingLevel.Warning, path,
+                bits < 1024 ? Severity.Error : Severity.Warning, path,
                 $"has an RSA key of {bits} bits, which {(bits < 1024 ? "members" : "clients that use OpenSSL")} refuse", "make a new key of at least 2048 bits: cfssl gencert with \"key\": {\"algo\": \"rsa\", \"size\": 2048}");
         }
     }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
 
@@ -54,7 +55,7 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
             if (request.Endpoint is { } endpoint)
                 findings.AddRange(await new EndpointCheck(endpoint, catalog, authorities, clock, fixes, findUser).RunAsync(cancellation));
             if (findings.Count == 0)
-                findings.Add(new Finding(FindingLevel.Error, "nothing", "was given to check", "etcdctl pki check FILES… [--endpoint URL]"));
+                findings.Add(new Finding(Severity.Error, "nothing", "was given to check", "etcdctl pki check FILES… [--endpoint URL]"));
             return findings;
         }
         finally
@@ -74,12 +75,12 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
         {
             bool isToldAlready = findings.Any(finding => finding.Text.Contains(leaf.Path, StringComparison.Ordinal));
             if (!isToldAlready && !catalog.SealedKeys.Contains(Fixes.KeyPathOf(leaf.Path)))
-                findings.Add(new Finding(FindingLevel.Warning, leaf.Path, "came without its key, so the pair was not checked", $"name {Fixes.KeyPathOf(leaf.Path)} too"));
+                findings.Add(new Finding(Severity.Warning, leaf.Path, "came without its key, so the pair was not checked", $"name {Fixes.KeyPathOf(leaf.Path)} too"));
         }
         if (catalog.SealedKeys.Count > 0)
         {
             findings.Add(new Finding(
-                FindingLevel.Warning, string.Join(", ", catalog.SealedKeys), "cannot be checked here: only its member opens a sealed key",
+                Severity.Warning, string.Join(", ", catalog.SealedKeys), "cannot be checked here: only its member opens a sealed key",
                 "etcd check"));
         }
     }
@@ -89,14 +90,14 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
     {
         if (catalog.Leaves.FirstOrDefault(leaf => Fixes.KeyPathOf(leaf.Path) == file.Path || certificates.Length == 1) is { } leaf)
             return new Finding(
-                FindingLevel.Error, file.Path, $"is not the key of {leaf.Path}; etcd will say \"private key does not match public key\"",
+                Severity.Error, file.Path, $"is not the key of {leaf.Path}; etcd will say \"private key does not match public key\"",
                 $"find the key that was made with {leaf.Path}, or make both again: {fixes.Remake(leaf.Path, leaf.Certificate, leaf.Role ?? EtcdRole.Peer)}");
         if (catalog.Authorities.FirstOrDefault(authority => Fixes.KeyPathOf(authority.Path) == file.Path || certificates.Length == 1) is { } authority)
             return new Finding(
-                FindingLevel.Error, file.Path, $"is not the key of {authority.Path}; nothing can be signed with the two",
+                Severity.Error, file.Path, $"is not the key of {authority.Path}; nothing can be signed with the two",
                 $"find the key that was made with {authority.Path}; a new CA means that every certificate must be issued again");
         return new Finding(
-            certificates.Length > 0 ? FindingLevel.Error : FindingLevel.Warning, file.Path, "does not belong to any of the given certificates", "name its certificate too, or remove the key");
+            certificates.Length > 0 ? Severity.Error : Severity.Warning, file.Path, "does not belong to any of the given certificates", "name its certificate too, or remove the key");
     }
 
     private static bool Fits(PrivateKey key, X509Certificate2 certificate) => key.Matches(certificate.PublicKey);

@@ -75,7 +75,7 @@ internal static class Authorities
                 throw new PkiException($"{path.Certificate} is not a CA certificate");
             return key.Matches(certificate.PublicKey)
                 ? (certificate, key)
-                : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithCure($"{path.Key} is not the key of {path.Certificate}");
+                : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithFix($"{path.Key} is not the key of {path.Certificate}");
         }
         catch
         {

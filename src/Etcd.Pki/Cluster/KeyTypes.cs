@@ -51,7 +51,7 @@ internal static class KeyTypes
 
     /// <summary>An error that <see cref="IsUnsupportedKey"/>, with the place of the key.</summary>
     public static PkiException About(this PkiException error, string place) =>
-        new(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"this machine cannot use {place}", error.Cure);
+        new(PkiErrorCategory.PrivateKey, PkiReason.Unavailable, $"this machine cannot use {place}", error.Fix);
 
     /// <summary>Why a member on this machine cannot use ML-DSA, with the fix; empty if it can.</summary>
     /// <param name="tlsMaxVersion">Its setting.</param>

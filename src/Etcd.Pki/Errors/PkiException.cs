@@ -1,10 +1,11 @@
-using Etcd.Pki.Text;
+using Etcd.Foundation.Remedies;
+using Etcd.GoText;
 
 namespace Etcd.Pki.Errors;
 
-/// <summary>Everything this room refuses: bad input, a policy that says no, a file that cannot be read.</summary>
+/// <summary>Whatever is wrong with a key, a request or a certificate: bad input, a policy that says no, a file that cannot be read.</summary>
 /// <remarks>Printed as cfssl prints it: errors with a code as one JSON line, the others as plain text.</remarks>
-public sealed class PkiException : Exception
+public sealed class PkiException : FixableException
 {
     /// <summary>An error with cfssl's standard message for the code.</summary>
     public PkiException(PkiErrorCategory category, int reason)
@@ -16,38 +17,25 @@ public sealed class PkiException : Exception
     /// <param name="category">What it is about.</param>
     /// <param name="reason">One of <see cref="PkiReason"/>.</param>
     /// <param name="message">The text cfssl prints where it has one.</param>
-    /// <param name="cure">One plain sentence for a person: which field, and what to do. Not part of the printed error itself.</param>
-    public PkiException(PkiErrorCategory category, int reason, string message, string? cure = null)
-        : base(message)
-    {
-        Code = (int)category + reason;
-        Cure = cure;
-    }
+    /// <param name="fix">One plain sentence for a person: which field, and what to do. Not part of the printed error itself.</param>
+    public PkiException(PkiErrorCategory category, int reason, string message, string? fix = null)
+        : base(message, fix ?? "") => Code = (int)category + reason;
 
     /// <summary>An ordinary error without a code (a missing file, malformed JSON), printed as plain text.</summary>
-    public PkiException(string message, string? cure = null)
-        : base(message) => Cure = cure;
-
-    private PkiException(string message, Exception cause)
-        : base(message, cause)
+    public PkiException(string message, string? fix = null, Exception? cause = null)
+        : base(message, fix ?? "", cause)
     {
     }
 
     /// <summary>Category plus reason, or zero for an ordinary error.</summary>
     public int Code { get; }
 
-    /// <summary>What the user can do about it, or null when the message says it all.</summary>
-    public string? Cure { get; private init; }
-
     /// <summary>The line that cfssl prints: <c>{"code":5100,"message":"…"}</c>, or just the message when there is no code.</summary>
-    public string Line => Code == 0 ? Message : $"{{\"code\":{Code},\"message\":{GoJsonWriter.Quote(Message)}}}";
+    public string Line => Code == 0 ? Message : $"{{\"code\":{Code},\"message\":{GoJson.Quote(Message)}}}";
 
-    /// <summary>The same error with a cure, for callers that know the field or file by name.</summary>
-    public PkiException WithCure(string cure) =>
-        Code == 0 ? new PkiException(Message, cure) : new PkiException((PkiErrorCategory)(Code / 1000 * 1000), Code % 1000, Message, cure);
-
-    /// <summary>A failure of the disk, which keeps its cause.</summary>
-    internal static PkiException OfDisk(string message, Exception cause, string? cure = null) => new(message, cause) { Cure = cure };
+    /// <summary>The same error with a fix, for callers that know the field or file by name.</summary>
+    public PkiException WithFix(string fix) =>
+        Code == 0 ? new PkiException(Message, fix) : new PkiException((PkiErrorCategory)(Code / 1000 * 1000), Code % 1000, Message, fix);
 
     private static string StandardMessage(PkiErrorCategory category, int reason) => (category, reason) switch
     {

@@ -25,7 +25,7 @@ public static class InputFile
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw new PkiException($"open {path}: {Reason(error)}", CureFor(path, error));
+            throw new PkiException($"open {path}: {Reason(error)}", FixFor(path, error));
         }
     }
 
@@ -48,7 +48,7 @@ public static class InputFile
 
     private static PkiException TooLarge(string name) => new($"read {name}: more than {LargestBytes / 1024 / 1024} MiB");
 
-    internal static string? CureFor(string path, Exception error) => error switch
+    internal static string? FixFor(string path, Exception error) => error switch
     {
         _ when path.Length == 0 => null, // The path is empty, and only the caller knows which setting is missing.
         FileNotFoundException or DirectoryNotFoundException => $"there is no {Path.GetFullPath(path)}: check the path",

@@ -84,7 +84,7 @@ public static class CertificateReader
     private static PkiException NoneIn(ReadOnlySpan<char> pem)
     {
         var error = new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
-        return PemItem.DescribeJoined(pem) is { } joined ? error.WithCure($"the file {joined}: {PemItem.JoinedFix}") : error;
+        return PemItem.DescribeJoined(pem) is { } joined ? error.WithFix($"the file {joined}: {PemItem.JoinedFix}") : error;
     }
 
     private static bool IsCertificate(PemItem block) => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal);
@@ -120,7 +120,7 @@ public static class CertificateReader
         }
         catch (PkiException error)
         {
-            throw error.WithCure($"the PEM block {block.Label} does not hold a certificate");
+            throw error.WithFix($"the PEM block {block.Label} does not hold a certificate");
         }
     }
 }

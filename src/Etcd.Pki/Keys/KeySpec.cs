@@ -82,6 +82,6 @@ public sealed record KeySpec(string Algorithm, int Bits)
         }
     }
 
-    private static PkiException Refused(string message, string cure) =>
-        new(PkiErrorCategory.PrivateKey, PkiReason.GenerationFailed, message, cure);
+    private static PkiException Refused(string message, string fix) =>
+        new(PkiErrorCategory.PrivateKey, PkiReason.GenerationFailed, message, fix);
 }

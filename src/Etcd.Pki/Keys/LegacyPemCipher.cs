@@ -87,6 +87,6 @@ internal static class LegacyPemCipher
     }
 #pragma warning restore CA5350, CA5351
 
-    private static PkiException Failed(string cure) =>
-        new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ParseFailed).WithCure(cure);
+    private static PkiException Failed(string fix) =>
+        new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ParseFailed).WithFix(fix);
 }

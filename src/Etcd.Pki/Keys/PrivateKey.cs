@@ -54,7 +54,7 @@ public sealed class PrivateKey : IDisposable
         {
             return algorithm.IsSupported
                 ? new PrivateKey(OpenSslKey.Generate(algorithm))
-                : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithCure(algorithm.Problem);
+                : throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithFix(algorithm.Problem);
         }
         if (spec.Algorithm == "rsa")
         {

@@ -19,7 +19,7 @@ public static class PrivateKeyReader
         PemItem block = PrivateKeys.FindIn(blocks)
             ?? blocks.FirstOrDefault()
             ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.DecodeFailed)
-                .WithCure("the key file has no PEM block; it must begin with -----BEGIN … PRIVATE KEY-----");
+                .WithFix("the key file has no PEM block; it must begin with -----BEGIN … PRIVATE KEY-----");
         if (block.Headers.TryGetValue("Proc-Type", out string? procType) && procType.Contains("ENCRYPTED", StringComparison.Ordinal))
         {
             if (password is null)
@@ -41,7 +41,7 @@ public static class PrivateKeyReader
         }
         catch (UnsupportedKeyException missing)
         {
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithCure(missing.Message);
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithFix(missing.Message);
         }
         catch (CryptographicException unreadable)
         {
@@ -51,7 +51,7 @@ public static class PrivateKeyReader
 
     private static PrivateKey ReadEncryptedPkcs8(ReadOnlySpan<byte> der, string? password)
     {
-        // Compat: cfssl cannot read this form at all and says 2003; the cure tells why.
+        // Compat: cfssl cannot read this form at all and says 2003; the fix tells why.
         if (password is null)
             throw ParseFailed("the key is encrypted (PKCS#8): give its password, or decrypt it with: openssl pkcs8 -in KEY -out PLAIN-KEY");
         return ReadDer(EncryptedPkcs8.Decrypt(der, Encoding.UTF8.GetBytes(password))
@@ -60,8 +60,8 @@ public static class PrivateKeyReader
 
     private static PkiException NeedsPassword() =>
         new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Encrypted)
-            .WithCure("set CFSSL_CA_PK_PASSWORD for a CA key; any other key in this format must be decrypted first");
+            .WithFix("set CFSSL_CA_PK_PASSWORD for a CA key; any other key in this format must be decrypted first");
 
-    private static PkiException ParseFailed(string cure) =>
-        new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ParseFailed).WithCure(cure);
+    private static PkiException ParseFailed(string fix) =>
+        new PkiException(PkiErrorCategory.PrivateKey, PkiReason.ParseFailed).WithFix(fix);
 }

@@ -39,7 +39,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw new PkiException($"open {path}: {ReasonOf(error)}", InputFile.CureFor(path, error));
+            throw new PkiException($"open {path}: {ReasonOf(error)}", InputFile.FixFor(path, error));
         }
     }
 
@@ -146,7 +146,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw PkiException.OfDisk($"remove a file in {folder}: {ReasonOf(error)}", error);
+            throw new PkiException($"remove a file in {folder}: {ReasonOf(error)}", cause: error);
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw PkiException.OfDisk($"{verb} {path}: {ReasonOf(error)}", error, $"let this user write to {FolderOf(path)}");
+            throw new PkiException($"{verb} {path}: {ReasonOf(error)}", $"let this user write to {FolderOf(path)}", error);
         }
         SyncFolderOf(disk, path);
     }
@@ -176,7 +176,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            throw PkiException.OfDisk($"open {path}: {ReasonOf(error)}", error);
+            throw new PkiException($"open {path}: {ReasonOf(error)}", cause: error);
         }
     }
 }

@@ -48,5 +48,5 @@ public sealed record SigningPolicy(SigningProfile Default, IReadOnlyDictionary<s
 
     internal PkiException NoKeyUsages(string? name) =>
         new PkiException(PkiErrorCategory.Policy, PkiReason.NoKeyUsages)
-            .WithCure(ExplainSelection(name) ?? "add \"usages\" to the profile, for example \"signing\", \"key encipherment\", \"server auth\"");
+            .WithFix(ExplainSelection(name) ?? "add \"usages\" to the profile, for example \"signing\", \"key encipherment\", \"server auth\"");
 }

@@ -24,7 +24,7 @@ public sealed class SigningPolicyReader
     private sealed record AuthKeyEntry(string Type, string Key);
 
     /// <summary>Reads a configuration file.</summary>
-    /// <exception cref="PkiException">5200 and the reason; the cure names the profile and the field.</exception>
+    /// <exception cref="PkiException">5200 and the reason; the fix names the profile and the field.</exception>
     public static SigningPolicy ReadFile(string path, PkiLog log)
     {
         byte[] json;
@@ -58,7 +58,7 @@ public sealed class SigningPolicyReader
         }
         catch (PkiException error) when (error.Code == 0 && IsJsonError(error.Message))
         {
-            throw Invalid("failed to unmarshal configuration: " + error.Message, error.Cure);
+            throw Invalid("failed to unmarshal configuration: " + error.Message, error.Fix);
         }
     }
 
@@ -115,8 +115,8 @@ public sealed class SigningPolicyReader
         }
         catch (PkiException error) when (!IsJsonError(error.Message))
         {
-            string cure = $"profile \"{name}\"" + (error.Cure is null ? "" : $": {error.Cure}");
-            throw error.Code == 0 ? Invalid(error.Message, cure) : error.WithCure(cure);
+            string fix = $"profile \"{name}\"" + (error.Fix.Length == 0 ? "" : $": {error.Fix}");
+            throw error.Code == 0 ? Invalid(error.Message, fix) : error.WithFix(fix);
         }
     }
 
@@ -130,7 +130,7 @@ public sealed class SigningPolicyReader
         if (remoteName.Length > 0 && authRemoteName.Length > 0)
         {
             _log.Error("profile has both a remote and an auth remote specified");
-            throw new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidPolicy).WithCure("name a remote or an auth_remote, not both");
+            throw new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidPolicy).WithFix("name a remote or an auth_remote, not both");
         }
         if (authRemoteName.Length == 0 != (authRemoteKey.Length == 0))
             throw Invalid("invalid configuration", "auth_remote needs both \"remote\" and \"auth_key\"");
@@ -170,7 +170,7 @@ public sealed class SigningPolicyReader
         DateTimeOffset? notBefore = ReadTime(json, "not_before");
         DateTimeOffset? notAfter = ReadTime(json, "not_after");
         if (notAfter < notBefore)
-            throw new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidPolicy).WithCure("not_after lies before not_before");
+            throw new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidPolicy).WithFix("not_after lies before not_before");
         return new SigningProfile
         {
             Expiry = DurationText.Parse(expiry),
@@ -281,6 +281,6 @@ public sealed class SigningPolicyReader
             : throw Invalid("failed to create new standard auth provider", $"auth_keys \"{name}\": {problem}");
     }
 
-    private static PkiException Invalid(string message, string? cure) =>
-        new(PkiErrorCategory.Policy, PkiReason.InvalidPolicy, message, cure);
+    private static PkiException Invalid(string message, string? fix) =>
+        new(PkiErrorCategory.Policy, PkiReason.InvalidPolicy, message, fix);
 }

@@ -46,7 +46,7 @@ public static class CsrReader
     }
 
     private static PkiException NoPem() => new PkiException(PkiErrorCategory.Csr, PkiReason.DecodeFailed)
-        .WithCure("the file holds no CSR in PEM form: it must begin with -----BEGIN CERTIFICATE REQUEST-----");
+        .WithFix("the file holds no CSR in PEM form: it must begin with -----BEGIN CERTIFICATE REQUEST-----");
 
     internal static Csr ReadDer(byte[] der, bool isSignatureChecked)
     {

@@ -26,7 +26,7 @@ public static class CrlBuilder
         X509Certificate2 issuer, PrivateKey key, IEnumerable<RevokedCertificate> revoked, DateTimeOffset thisUpdate, DateTimeOffset nextUpdate)
     {
         if (!key.Matches(issuer.PublicKey))
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithCure("the certificate and the key do not belong together");
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithFix("the certificate and the key do not belong together");
         var contents = new AsnWriter(AsnEncodingRules.DER);
         using (contents.PushSequence())
         {

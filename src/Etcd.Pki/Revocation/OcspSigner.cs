@@ -46,7 +46,7 @@ public sealed class OcspSigner : IDisposable
     {
         if (!certificate.IssuerName.RawData.AsSpan().SequenceEqual(_issuer.SubjectName.RawData)
             || !CertificateSignature.IsSignedBy(certificate, _issuer))
-            throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.IssuerMismatch).WithCure("-ca must be the CA that issued -cert");
+            throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.IssuerMismatch).WithFix("-ca must be the CA that issued -cert");
         byte[] data = ResponseData(certificate, statement);
         var basic = new AsnWriter(AsnEncodingRules.DER);
         using (basic.PushSequence())

@@ -35,7 +35,7 @@ public static class OcspWords
         "good" => OcspStatus.Good,
         "revoked" => OcspStatus.Revoked,
         "unknown" => OcspStatus.Unknown,
-        _ => throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.InvalidStatus).WithCure($"the status \"{text}\" must be good, revoked or unknown"),
+        _ => throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.InvalidStatus).WithFix($"the status \"{text}\" must be good, revoked or unknown"),
     };
 
     /// <summary>A reason as a number or as a word of RFC 5280 in any case; empty is 0.</summary>
@@ -50,6 +50,6 @@ public static class OcspWords
             throw new PkiException($"strconv.Atoi: parsing \"{text}\": invalid syntax", $"the reason is a number or one of: {string.Join(", ", s_reasons.Keys)}");
         return s_reasons.ContainsValue(code)
             ? code
-            : throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.InvalidStatus).WithCure("the reason is a number from 0 to 10, but not 7");
+            : throw new PkiException(PkiErrorCategory.Ocsp, PkiReason.InvalidStatus).WithFix("the reason is a number from 0 to 10, but not 7");
     }
 }

@@ -65,7 +65,7 @@ public sealed class CertificateAuthority(TimeProvider clock, PkiLog log)
         if (constraints is not { CertificateAuthority: true })
             throw new PkiException("input certificate is not a CA cert", "-renewca takes the CA's own certificate with -ca");
         if (!key.Matches(ca.PublicKey))
-            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithCure("-ca and -ca-key do not belong together");
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithFix("-ca and -ca-key do not belong together");
         TimeSpan life = ca.NotAfter.ToUniversalTime() - ca.NotBefore.ToUniversalTime();
         RequestSpec request = RequestSpec.FromCertificate(ca);
         return CreateFrom(request with { Ca = request.Ca! with { Expiry = GoDuration.From(life).ToString() } }, key).CertificatePem;
@@ -90,7 +90,7 @@ public sealed class CertificateAuthority(TimeProvider clock, PkiLog log)
         {
             // Compat: zero is refused with these words; the original lets a negative life pass, which ends before it begins.
             PkiException refused = new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidPolicy)
-                .WithCure($"ca.expiry {policy.Default.ExpiryText}: write how long the CA is to live, for example 43800h");
+                .WithFix($"ca.expiry {policy.Default.ExpiryText}: write how long the CA is to live, for example 43800h");
             log.Error($"failed to create signer: {refused.Line}");
             throw refused;
         }
@@ -126,7 +126,7 @@ public sealed class CertificateAuthority(TimeProvider clock, PkiLog log)
         }
         catch (PkiException error)
         {
-            throw error.WithCure($"{field}: {error.Cure}");
+            throw error.WithFix($"{field}: {error.Fix}");
         }
     }
 }

@@ -170,10 +170,10 @@ public sealed class LocalSigner : ISigner, IDisposable
         }
     }
 
-    private PkiException RefuseCa(string logLine, string cure)
+    private PkiException RefuseCa(string logLine, string fix)
     {
         _log.Error(logLine);
-        return new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidRequest).WithCure(cure);
+        return new PkiException(PkiErrorCategory.Policy, PkiReason.InvalidRequest).WithFix(fix);
     }
 
     private static void CheckNames(CertificateTemplate template, SigningProfile profile)
@@ -184,7 +184,7 @@ public sealed class LocalSigner : ISigner, IDisposable
         IEnumerable<string> all = [template.Subject.CommonName, .. names.Dns, .. names.Emails, .. names.Uris];
         if (all.FirstOrDefault(name => name.Length > 0 && !allowed.IsMatch(name)) is { } refused)
             throw new PkiException(PkiErrorCategory.Policy, PkiReason.UnmatchedWhitelist)
-                .WithCure($"the name \"{refused}\" does not match the profile's name_whitelist \"{allowed}\"");
+                .WithFix($"the name \"{refused}\" does not match the profile's name_whitelist \"{allowed}\"");
     }
 
     private static void AddRequestedExtensions(CertificateTemplate template, SigningProfile profile, SignRequest request)
@@ -193,7 +193,7 @@ public sealed class LocalSigner : ISigner, IDisposable
         {
             if (!profile.AllowedExtensions.Contains(extension.Oid))
                 throw new PkiException(PkiErrorCategory.Certificate, PkiReason.BadRequest)
-                    .WithCure($"the profile's allowed_extensions do not list {extension.Oid}");
+                    .WithFix($"the profile's allowed_extensions do not list {extension.Oid}");
             template.ExtraExtensions.Add(extension.ToX509());
         }
     }

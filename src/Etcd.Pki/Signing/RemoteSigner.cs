@@ -32,5 +32,5 @@ public sealed class RemoteSigner(SigningPolicy policy, ISigner? local, RemoteTls
     }
 
     private ISigner Local() => local ?? throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unknown)
-        .WithCure("this profile signs here, so the CA is needed: -ca and -ca-key");
+        .WithFix("this profile signs here, so the CA is needed: -ca and -ca-key");
 }

@@ -37,7 +37,7 @@ public static class SerialNumbers
         byte[] bytes = serial.ToByteArray(isUnsigned: false, isBigEndian: true);
         if (serial.Sign < 0 || bytes.Length > LongestBytes)
             throw new PkiException(PkiErrorCategory.Certificate, PkiReason.BadRequest)
-                .WithCure("a serial number is positive and has at most 20 bytes");
+                .WithFix("a serial number is positive and has at most 20 bytes");
         return bytes;
     }
 }

@@ -19,7 +19,7 @@ internal static class GoJsonParser
     public static GoJsonValue Parse(ReadOnlySpan<byte> json)
     {
         if (GoJsonSyntax.FindErrorInWhole(json, MaxDepth) is { } error)
-            throw new PkiException(error.Text, Cure(json, error.Position));
+            throw new PkiException(error.Text, FixFor(json, error.Position));
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth + 1 });
         reader.Read();
         return ReadValue(ref reader);
@@ -83,7 +83,7 @@ internal static class GoJsonParser
         _ => letter,
     };
 
-    private static string Cure(ReadOnlySpan<byte> json, int position)
+    private static string FixFor(ReadOnlySpan<byte> json, int position)
     {
         if (position == json.Length)
             return json.Trim(Blanks).IsEmpty ? "the JSON is empty" : "the JSON ends too early: a quote or a closing bracket is missing";

@@ -43,7 +43,7 @@ public sealed record ToolConsole(Stream Input, TextWriter Out, TextWriter Error,
 
     public void PrintCure(PkiException error)
     {
-        if (error.Cure is { } cure)
-            Error.Write($"hint: {cure}\n");
+        if (error.Fix is { Length: > 0 } fix)
+            Error.Write($"hint: {fix}\n");
     }
 }

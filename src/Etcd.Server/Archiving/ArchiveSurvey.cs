@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Encryption;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Server.Archiving;
 
@@ -20,7 +21,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
     private long? _rulesPassedAt;
     private volatile Timeline? _timeline;
     private volatile TimelineName? _returned;
-    private volatile ArchiveProblem? _versioning, _missingKey;
+    private volatile Problem? _versioning, _missingKey;
     private volatile Tuple<TimelineName, long?>? _allEncrypted;
     private volatile TimelineName? _lookedForPlain;
 
@@ -28,10 +29,10 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
     public Timeline? Timeline => _timeline;
 
     /// <inheritdoc cref="ArchiveStatus.Versioning"/>
-    public ArchiveProblem? Versioning => _versioning;
+    public Problem? Versioning => _versioning;
 
     /// <inheritdoc cref="ArchiveStatus.MissingKey"/>
-    public ArchiveProblem? MissingKey => _missingKey;
+    public Problem? MissingKey => _missingKey;
 
     /// <summary>Null until the archive has been read.</summary>
     public bool? HasPlainData(SegmentHeader? head) =>
@@ -83,7 +84,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
         _lookedForPlain = read.Name;
     }
 
-    private static ArchiveProblem DescribeMissingKey(KeyException failure) => new(
+    private static Problem DescribeMissingKey(KeyException failure) => new(
         failure.Message,
         $"{failure.Fix}. If that key is lost, only a recovery key restores those moments. "
             + "This warning ends when --archive-retention has passed");
@@ -105,7 +106,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
 
     private void NoteEncrypted(Timeline read) => _allEncrypted = EncryptionOf(read.Head);
 
-    private async Task<ArchiveProblem?> CheckVersionsAsync(
+    private async Task<Problem?> CheckVersionsAsync(
         IObjectVersions versions, Timeline read, bool isPlainDeleted, CancellationToken cancellationToken)
     {
         const string Cause = "the bucket has versioning, so a delete only hides an object";

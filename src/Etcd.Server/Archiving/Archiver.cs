@@ -6,6 +6,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Remedies;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Peers;
 using Etcd.Server.Workers;
@@ -29,7 +30,7 @@ internal sealed class Archiver
 
     private static readonly TimeSpan s_briefOutage = TimeSpan.FromSeconds(10);
 
-    private static readonly ArchiveProblem s_lacksKey = new(
+    private static readonly Problem s_lacksKey = new(
         "the archive is encrypted and this member has no key, so it does not write there",
         "start it with the other members' --encryption-key; a cluster that has left encryption needs a new --archive-url");
 
@@ -99,11 +100,11 @@ internal sealed class Archiver
             IReadOnlyList<RecoverableSpan> spans = timeline?.SpansUpTo(head!) ?? [];
             bool hasBase = head is not null && ArchiveSchedule.LastBase(timeline, head) is not null;
             JobHealth[] jobs = [_writing, _watching, .. _upkeep.Jobs];
-            (Mark? ahead, ArchiveProblem? fence) = (_ahead, _gate.Problem);
+            (Mark? ahead, Problem? fence) = (_ahead, _gate.Problem);
             long? lagsSince = ahead is not null ? null : hasBase ? position.WaitingSince : position.ChainSince;
-            ArchiveProblem? ofKey = _segments.LacksKey ? s_lacksKey : null;
+            Problem? ofKey = _segments.LacksKey ? s_lacksKey : null;
             // An outage of the store fails the first two jobs alike.
-            ArchiveProblem?[] problems = [_writing.Problem ?? _watching.Problem, .. _upkeep.Jobs.Select(static job => job.Problem), ofKey];
+            Problem?[] problems = [_writing.Problem ?? _watching.Problem, .. _upkeep.Jobs.Select(static job => job.Problem), ofKey];
             return new ArchiveStatus
             {
                 Url = _store.Url,
@@ -119,7 +120,7 @@ internal sealed class Archiver
                 Retention = _options.Archive.Retention,
                 ProofInterval = _options.Archive.ProofInterval,
                 LastProof = timeline?.LastProof,
-                Problems = [.. problems.OfType<ArchiveProblem>()],
+                Problems = [.. problems.OfType<Problem>()],
                 Fork = _forks.Fork,
                 Fence = fence,
                 IgnoredFence = _fences.Ignored,
@@ -198,7 +199,7 @@ internal sealed class Archiver
         await WaitBrieflyAsync(_allJobs);
     }
 
-    private ArchiveProblem? DescribeLoss(TimelineName? vanished, Timeline? timeline)
+    private Problem? DescribeLoss(TimelineName? vanished, Timeline? timeline)
     {
         const string Otherwise = "Otherwise this warning ends when --archive-retention has passed, or with a new --archive-url";
         if (vanished is not null)

@@ -4,6 +4,7 @@ using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Remedies;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Membership;
@@ -45,7 +46,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
     public bool HasUnrecorded => IsClosed && Unrecorded.Any();
 
     /// <summary>Null unless the cluster is fenced.</summary>
-    public ArchiveProblem? Problem => !IsClosed ? null : new(
+    public Problem? Problem => !IsClosed ? null : new(
         "a restore or recovery has fenced this cluster and replaced it" + (_successor is { } name ? $" with {name}" : ""),
         Fix);
 
@@ -72,7 +73,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
     };
 
     public IEnumerable<HealthProblem> FindProblems() => Problem is { } problem
-        ? [new HealthProblem(HealthLevel.Error, "is fenced and takes no writes") { Cause = problem.Message, Fix = problem.Fix }]
+        ? [new HealthProblem(Severity.Error, "is fenced and takes no writes") { Cause = problem.Message, Fix = problem.Fix }]
         : [];
 
     public void BeginFirstLook() => (_lookBegan, _isLooking) = (clock.GetTimestamp(), true);

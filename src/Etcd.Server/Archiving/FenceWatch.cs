@@ -3,6 +3,7 @@ using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Encryption;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Server.Archiving;
 
@@ -16,10 +17,10 @@ internal sealed class FenceWatch(
 
     private long? _lookedAt;
     private Claim? _lookedWith;
-    private volatile ArchiveProblem? _ignored;
+    private volatile Problem? _ignored;
 
     /// <summary>An object in a fence's place that could not be verified. Any thread.</summary>
-    public ArchiveProblem? Ignored => _ignored;
+    public Problem? Ignored => _ignored;
 
     private TimeSpan Interval =>
         gate.IsClosed ? SegmentWriter.IdleInterval
@@ -42,7 +43,7 @@ internal sealed class FenceWatch(
 
     private async Task LookAsync(CancellationToken cancellationToken)
     {
-        ArchiveProblem? ignored = null;
+        Problem? ignored = null;
         // A snapshot that is restored with the old flags has the fenced cluster's id, and no claim that names its timeline.
         IReadOnlyList<Fence> unclaimed = claim.Expected is null ? await Fences.FindAsync(store, source.ClusterId, cancellationToken) : [];
         IEnumerable<TimelineName> timelines =
@@ -57,7 +58,7 @@ internal sealed class FenceWatch(
             }
             catch (Exception invalid) when (invalid is KeyException or ArchiveException { Error: not ArchiveError.Unavailable })
             {
-                ignored = new ArchiveProblem(
+                ignored = new Problem(
                     $"a fence is ignored: {invalid.Message}",
                     "if a restored cluster has replaced this one, stop all members of this one; otherwise delete "
                     + $"{store.Url.TrimEnd('/')}/{reader.Names.Fence}, and check who may write to the archive");

@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Server.Archiving;
 
@@ -31,7 +32,7 @@ internal sealed class ForkWatch(IObjectStore store, ArchiveSource source, Timeli
     private volatile Result _result = new(Fork: null, IsQuiet: false, Ends: null);
 
     /// <summary>Null unless another cluster is running.</summary>
-    public ArchiveProblem? Fork => _result.Fork;
+    public Problem? Fork => _result.Fork;
 
     /// <summary>All other timelines and beacons were seen to stand still.</summary>
     public bool IsQuiet => _result.IsQuiet;
@@ -145,7 +146,7 @@ internal sealed class ForkWatch(IObjectStore store, ArchiveSource source, Timeli
         head.Timeline.ClusterId != source.ClusterId || head.Timeline == claim.Current?.Former
         || (!claim.Covers(head) && (chain.IsOwn || head.Timeline == chain.Foreign));
 
-    private ArchiveProblem Describe(string other) => new(
+    private Problem Describe(string other) => new(
         $"two clusters are running from the history in {store.Url}, and neither has the other's writes: {other}, and this one "
         + $"({source.ClusterId:x}) {(OwnHead is { } own ? $"writes timeline {own.Timeline.Number}" : "is not archived")}",
         "choose the cluster that stays, and point all clients at it. Run `etcdctl snapshot save fork.db` against the other one, and stop "
@@ -154,5 +155,5 @@ internal sealed class ForkWatch(IObjectStore store, ArchiveSource source, Timeli
     /// <param name="End">Null if the timeline has no readable segment.</param>
     private sealed record Watched(Activity Activity, ChainEnd? End);
 
-    private sealed record Result(ArchiveProblem? Fork, bool IsQuiet, IReadOnlyDictionary<int, long>? Ends);
+    private sealed record Result(Problem? Fork, bool IsQuiet, IReadOnlyDictionary<int, long>? Ends);
 }

@@ -15,10 +15,10 @@ internal sealed class JobHealth(string job, TimeSpan longestRest, TimeProvider c
 
     private long _failedAt, _loggedAt;
     private TimeSpan _rest;
-    private volatile ArchiveProblem? _problem;
+    private volatile Problem? _problem;
 
     /// <summary>Null unless the last attempt failed. Any thread.</summary>
-    public ArchiveProblem? Problem => _problem;
+    public Problem? Problem => _problem;
 
     public long Failures { get; private set; }
 
@@ -62,7 +62,7 @@ internal sealed class JobHealth(string job, TimeSpan longestRest, TimeProvider c
             _loggedAt = clock.GetTimestamp();
         }
         _rest = _problem is null ? s_firstRest : _rest * 2 < longestRest ? _rest * 2 : longestRest;
-        (_problem, _failedAt) = (new ArchiveProblem($"failed to {job}: {failure.Message}", fix), clock.GetTimestamp());
+        (_problem, _failedAt) = (new Problem($"failed to {job}: {failure.Message}", fix), clock.GetTimestamp());
         Failures++;
     }
 }

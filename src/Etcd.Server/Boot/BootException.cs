@@ -6,8 +6,5 @@ namespace Etcd.Server.Boot;
 /// <param name="exitCode">What etcd exits with: 1 for a refusal, 2 where it panics.</param>
 public class BootException(string message, string fix, int exitCode = 1, Exception? cause = null) : FixableException(message, fix, cause)
 {
-    /// <summary>The name under which Etcd.Hosting has released <see cref="FixableException.Fix"/>.</summary>
-    public string Cure => Fix;
-
     public int ExitCode { get; } = exitCode;
 }

@@ -41,7 +41,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
             yield break;
         if (vitals.MeasureCpuLimit().IsThrottled)
             yield break;
-        yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
+        yield return new HealthProblem(Severity.Warning, "has a slow disk")
         {
             Cause = $"a write waits {Milliseconds(delay)} for it",
             Delay = delay,
@@ -55,7 +55,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
         TimeSpan delay = pause > disk ? pause : disk;
         if (vitals.MeasureCpuLimit() is (var millicores, IsThrottled: true) && delay > tolerance)
         {
-            yield return new HealthProblem(HealthLevel.Warning, ShortOfCpu)
+            yield return new HealthProblem(Severity.Warning, ShortOfCpu)
             {
                 Cause = $"it is throttled at its CPU limit of {millicores}m, which delays a write by {Milliseconds(delay)}",
                 Delay = delay,
@@ -64,7 +64,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
         }
         else if (pause > 3 * tolerance)
         {
-            yield return new HealthProblem(HealthLevel.Warning, ShortOfCpu)
+            yield return new HealthProblem(Severity.Warning, ShortOfCpu)
             {
                 Cause = $"its process stands still for {Milliseconds(pause)} about once a second or more often",
                 Delay = pause,
@@ -82,7 +82,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
         !voter.IsHealthy && voter.Link > LeaderRule.Tolerance(options) && voter.Link < options.ElectionTimeout
         && voter.Link > 2 * voter.Fitness.OwnDelay && voter.Fitness.Priority >= 0;
 
-    private HealthProblem DescribeDistance(Standing voter) => new(HealthLevel.Warning, $"sees slow links to {NameOf(voter.Id)}")
+    private HealthProblem DescribeDistance(Standing voter) => new(Severity.Warning, $"sees slow links to {NameOf(voter.Id)}")
     {
         Cause = $"a round trip from there to a quorum takes {Milliseconds(voter.Link)}",
         Delay = voter.Link,
@@ -90,7 +90,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
     };
 
     private HealthProblem DescribeCut((ulong One, ulong Other) link) =>
-        new(HealthLevel.Warning, $"sees no link between {NameOf(link.One)} and {NameOf(link.Other)}")
+        new(Severity.Warning, $"sees no link between {NameOf(link.One)} and {NameOf(link.Other)}")
         {
             Fix = "check the firewalls and routes between the peer URLs of these two",
         };

@@ -22,7 +22,7 @@ internal static class EncryptionChecks
         foreach (UnusableSource source in unusable)
         {
             string summary = source.Wraps ? "cannot use a key source that new data keys need" : "cannot use one of its key sources";
-            yield return new(HealthLevel.Warning, summary)
+            yield return new(Severity.Warning, summary)
             {
                 Cause = source.Failure.Message,
                 Fix = source.Wraps ? source.Failure.Fix
@@ -32,12 +32,12 @@ internal static class EncryptionChecks
         if (rotation.KeyProblem is { } problem && (problem.PreventsStart || !unusable.Any(static source => source.Wraps)))
         {
             yield return problem.PreventsStart
-                ? Describe(HealthLevel.Error, "could not start again: its encryption key is missing, wrong or out of reach", problem)
-                : Describe(HealthLevel.Warning, "still needs a former encryption key", problem);
+                ? Describe(Severity.Error, "could not start again: its encryption key is missing, wrong or out of reach", problem)
+                : Describe(Severity.Warning, "still needs a former encryption key", problem);
         }
         else if (rotation.IsCheckOverdue)
         {
-            yield return new(HealthLevel.Unknown, "has not been able to check its encryption key, so it may not start again")
+            yield return new(Severity.Unknown, "has not been able to check its encryption key, so it may not start again")
             {
                 Fix = "check that the source of --encryption-key responds",
                 Etcdctl = s_status,
@@ -46,19 +46,19 @@ internal static class EncryptionChecks
     }
 
     private static HealthProblem OfPeer(KeyMismatch mismatch) => mismatch.Failure is { } failure
-        ? new(HealthLevel.Warning, $"has no key for the snapshots and backups of member {mismatch.Peer.Title}")
+        ? new(Severity.Warning, $"has no key for the snapshots and backups of member {mismatch.Peer.Title}")
         {
             Cause = failure.Message,
             Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far. "
                 + "To a credential, `etcd secret add encryption-key - --restart` adds a key",
         }
-        : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Peer.Title} does not")
+        : new(Severity.Warning, $"encrypts, and member {mismatch.Peer.Title} does not")
         {
             Fix = $"start {mismatch.Peer.Title} with the same --encryption-key",
         };
 
     private static HealthProblem OfRecoveryKey(string member) =>
-        new(HealthLevel.Warning, $"and member {member} differ in their recovery key, so none opens every backup")
+        new(Severity.Warning, $"and member {member} differ in their recovery key, so none opens every backup")
         {
             Fix = "give all members the same --encryption-recovery-key",
             Etcdctl = s_status,
@@ -67,12 +67,12 @@ internal static class EncryptionChecks
     private static IEnumerable<HealthProblem> OfFiles(EncryptionStatus status, EncryptionProblem? problem)
     {
         if (problem is not null)
-            yield return Describe(HealthLevel.Warning, "has files that lack its current encryption key, and cannot replace them", problem);
+            yield return Describe(Severity.Warning, "has files that lack its current encryption key, and cannot replace them", problem);
         else if (status.PlainFiles.Count > 0)
-            yield return new(HealthLevel.Warning, "has not encrypted all its files yet") { Fix = "wait", Etcdctl = s_status };
+            yield return new(Severity.Warning, "has not encrypted all its files yet") { Fix = "wait", Etcdctl = s_status };
         if (status.ArchiveHasPlainData == true) // The archive's own check reports that it has not been read.
         {
-            yield return new(HealthLevel.Warning, "encrypts, and its archive still has readable data")
+            yield return new(Severity.Warning, "encrypts, and its archive still has readable data")
             {
                 Fix = "wait until retention has deleted the objects from before the switch; delete their old versions, too",
                 Etcdctl = s_status,
@@ -80,6 +80,6 @@ internal static class EncryptionChecks
         }
     }
 
-    private static HealthProblem Describe(HealthLevel level, string summary, EncryptionProblem problem) =>
+    private static HealthProblem Describe(Severity level, string summary, EncryptionProblem problem) =>
         new(level, summary) { Cause = problem.Cause ?? problem.Message, Fix = problem.Fix, Etcdctl = s_status };
 }

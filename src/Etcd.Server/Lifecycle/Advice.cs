@@ -49,7 +49,7 @@ public class Advice
 
     /// <summary>The warning about data that an earlier member has left in the data directory; null if none is due.</summary>
     public virtual HealthProblem? DescribeOldData(IMember member, DamageStatus status) => !status.HasLostItsLog ? null
-        : new(HealthLevel.Warning, "has rejoined because its write-ahead log was damaged or lost")
+        : new(Severity.Warning, "has rejoined because its write-ahead log was damaged or lost")
         {
             Fix = "check its disk and memory, then delete member.lost-* in its data directory",
         };

@@ -87,7 +87,7 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
     }
 
     private IEnumerable<HealthProblem> FindProblems() => _loss is not { } loss ? [] :
-        [new(HealthLevel.Error, "could not start again on its log: a file is lost or damaged") { Cause = loss.Cause, Fix = FixOf(loss) }];
+        [new(Severity.Error, "could not start again on its log: a file is lost or damaged") { Cause = loss.Cause, Fix = FixOf(loss) }];
 
     private string FixOf(Loss loss) => loss.SnapshotHelps && member.Options.RepairsItself
         ? "do not stop it: while there is a quorum, it replaces the file within seconds. Find out what has deleted or damaged it"

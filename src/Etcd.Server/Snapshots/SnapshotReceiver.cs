@@ -57,7 +57,7 @@ internal sealed class SnapshotReceiver(
     public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
 
     public IEnumerable<HealthProblem> FindProblems() => _withoutRoom is { } last && clock.GetElapsedTime(last.At) < s_rejectionLife
-        ? [new(HealthLevel.Error, "has no room for the leader's snapshot") { Cause = last.Cause, Fix = MakeRoom }]
+        ? [new(Severity.Error, "has no room for the leader's snapshot") { Cause = last.Cause, Fix = MakeRoom }]
         : [];
 
     /// <summary>Called regularly: deletes what a sender has left unfinished, or what this member has got in another way.</summary>

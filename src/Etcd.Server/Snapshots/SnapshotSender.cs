@@ -50,7 +50,7 @@ internal sealed class SnapshotSender(
     public IEnumerable<HealthProblem> FindProblems() => _failures
         .Where(failure => clock.GetElapsedTime(failure.Value.At) < s_failureLife
             && rooms.Cluster.Current.Find(failure.Key) is { IsStarted: false })
-        .Select(static failure => new HealthProblem(HealthLevel.Warning, $"cannot send a snapshot to the new member {failure.Key:x}")
+        .Select(static failure => new HealthProblem(Severity.Warning, $"cannot send a snapshot to the new member {failure.Key:x}")
         {
             Cause = failure.Value.Cause,
             Fix = "the transfer is repeated by itself; if the new member rejects it, the log there names the fix",

@@ -40,7 +40,7 @@ internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logg
             : null;
         if (directory is null)
             yield break;
-        yield return new(HealthLevel.Error, "has a nearly full disk")
+        yield return new(Severity.Error, "has a nearly full disk")
         {
             Cause = $"{directory} has less than {needed / 1_000_000} MB free",
             Fix = "free some space on that disk",

@@ -128,7 +128,7 @@ public sealed class Jobs(TimeProvider clock, Logger log)
     private IEnumerable<HealthProblem> FindProblems() => _failures
         .Where(job => !job.Value.IsEndless || clock.GetElapsedTime(job.Value.At) < s_probation)
         .OrderBy(static job => job.Key, StringComparer.Ordinal)
-        .Select(static job => new HealthProblem(HealthLevel.Warning, $"has a background job that fails ({job.Key})")
+        .Select(static job => new HealthProblem(Severity.Warning, $"has a background job that fails ({job.Key})")
         {
             Cause = job.Value.Cause,
             Fix = "the member retries the job. If this stays, restart the member, and report the log line \"background work failed\"",

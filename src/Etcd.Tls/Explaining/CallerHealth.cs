@@ -17,7 +17,7 @@ public static class CallerHealth
         IReadOnlyList<Caller> rejected, TlsSide side, Func<string, bool> isClient, string readLog) => rejected
         .OrderBy(static caller => (caller.Address, caller.Name))
         .GroupBy(static caller => caller.Detail)
-        .Select(same => new HealthProblem(HealthLevel.Warning, Summarize(same.Key, side == TlsSide.Peer ? "peer" : "client"))
+        .Select(same => new HealthProblem(Severity.Warning, Summarize(same.Key, side == TlsSide.Peer ? "peer" : "client"))
         {
             Cause = "in the last 10 minutes: " + string.Join(
                 ", ", same.Select(static caller => $"{(caller.Name.Length > 0 ? $"\"{caller.Name}\"" : "a caller")} at {caller.Address}")),

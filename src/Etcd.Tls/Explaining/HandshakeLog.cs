@@ -48,7 +48,7 @@ internal sealed class HandshakeLog(Logger log, TimeProvider clock)
             fields.Add(new("ip-addresses", names.Addresses.Select(static address => address.ToString()).ToArray()));
             fields.Add(new("dns-names", names.Dns.ToArray()));
         }
-        fields.Add(new("error", refusal.Error));
+        fields.Add(new("error", refusal.Message));
         fields.Add(new("rule", refusal.Rule.ToString()));
         if (refusal.Certificate is { } certificate)
         {

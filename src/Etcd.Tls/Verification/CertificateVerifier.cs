@@ -82,7 +82,7 @@ internal sealed class CertificateVerifier(
         if (verdict.Refusal is { Rule: CertificateRule.Sent } extra)
         {
             return Unreadable(
-                extra.Error, isCaller,
+                extra.Message, isCaller,
                 $"a certificate that the {(isCaller ? "caller" : "server")} sends after its own cannot be used: remove it from that side's "
                 + "file, or issue it again");
         }
@@ -91,7 +91,7 @@ internal sealed class CertificateVerifier(
             // The verdict stands. The framework's object is only for the log.
             return CertificateFiles.TryLoad(der, out X509Certificate2? shown)
                 ? new Verdict(null, Explain(refusal, shown, usage, host))
-                : Unreadable(refusal.Error, isCaller);
+                : Unreadable(refusal.Message, isCaller);
         }
         IReadOnlyList<CertificateFields> chain = verdict.Links!;
         // Compat: for a caller, Go looks up whatever it sends. The trusted CA does not count otherwise: it often has the same small
@@ -132,7 +132,7 @@ internal sealed class CertificateVerifier(
             CertificateRule.HostName => (TlsRule.HostName, settings.ServerName.Length > 0 ? "--discovery-srv" : "",
                 $"issue that server's certificate with {host} among its alternative names, or reach it under a name that it has"),
             CertificateRule.Usage => (TlsRule.Usage, settings.Flag("client-cert-auth"), DescribeUsage(refusal.Certificate, who, usage)),
-            CertificateRule.UnknownAuthority when refusal.Error.Contains("insecure algorithm", StringComparison.Ordinal) => (TlsRule.UnknownAuthority, "",
+            CertificateRule.UnknownAuthority when refusal.Message.Contains("insecure algorithm", StringComparison.Ordinal) => (TlsRule.UnknownAuthority, "",
                 "SHA-1 and MD5 signatures can be forged: issue the certificate again with SHA-256 (openssl: -sha256)"),
             CertificateRule.Malformed => (TlsRule.Certificate, "", $"{who} has a field that Go's etcd cannot read either: issue it again"),
             CertificateRule.Key =>
@@ -145,7 +145,7 @@ internal sealed class CertificateVerifier(
                 $"add the CA \"{SubjectName.FromDer(leaf.IssuerName)}\" to the file of this flag, or issue the certificate from a CA in it; if an intermediate signed it, its file must follow the certificate with that intermediate"),
             _ => (TlsRule.Certificate, isLeaf ? "" : CaFlag, $"{who} sets a rule that this certificate breaks: issue the certificate again, within that rule"),
         };
-        return new TlsRefusal(rule, Prefix + refusal.Error, flag, fix, leaf);
+        return new TlsRefusal(rule, Prefix + refusal.Message, flag, fix, leaf);
     }
 
     private static string DescribeUsage(ReadOnlyMemory<byte> misused, string who, string usage)

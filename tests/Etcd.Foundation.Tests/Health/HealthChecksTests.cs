@@ -12,7 +12,7 @@ public sealed class HealthChecksTests
         _checks.Add("broken", HealthRisk.Restore, static () => throw new IOException("no disk"));
         _checks.Add("fine", HealthRisk.Service, static () => []);
         IReadOnlyList<HealthResult> results = _checks.Run();
-        Assert.Equal([HealthLevel.Unknown, HealthLevel.Ok], results.Select(static result => result.Level));
+        Assert.Equal([Severity.Unknown, Severity.Ok], results.Select(static result => result.Level));
         Assert.Equal("no disk", results[0].Problems[0].Cause);
     }
 
@@ -22,8 +22,8 @@ public sealed class HealthChecksTests
         var refresh = new TaskCompletionSource();
         _checks.Add("slow", HealthRisk.Restart, static () => [], () => refresh.Task);
         await _checks.RefreshAsync(TimeSpan.FromMilliseconds(1), TimeProvider.System);
-        Assert.Equal(HealthLevel.Unknown, _checks.Run()[0].Level);
+        Assert.Equal(Severity.Unknown, _checks.Run()[0].Level);
         refresh.SetResult();
-        Assert.Equal(HealthLevel.Ok, _checks.Run()[0].Level);
+        Assert.Equal(Severity.Ok, _checks.Run()[0].Level);
     }
 }

@@ -143,7 +143,7 @@ public sealed class KeyTypeTests : IDisposable
         if (MlDsa.IsSupported)
             Assert.Equal(text, Read().ToText());
         else
-            Assert.Contains("ML-DSA", Assert.Throws<PkiException>(Read).Cure, StringComparison.Ordinal);
+            Assert.Contains("ML-DSA", Assert.Throws<PkiException>(Read).Fix, StringComparison.Ordinal);
     }
 
     private static KeySpec TypeOf(ManagedPair pair)

@@ -100,10 +100,10 @@ public sealed class RenewalTests : IDisposable
         File.Delete(_files.Server.CertificateFile);
         Directory.CreateDirectory(_files.Server.CertificateFile);
         CheckAt(_clock.GetUtcNow() + s_life);
-        Assert.Contains(_files.Server.CertificateFile, _keeper.Failure!.Cause, StringComparison.Ordinal);
-        Assert.DoesNotContain(" : '", _keeper.Failure.Cause, StringComparison.Ordinal);
+        Assert.Contains(_files.Server.CertificateFile, _keeper.Failure!.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(" : '", _keeper.Failure.Message, StringComparison.Ordinal);
         Assert.Equal(2, _keeper.Renewals);
-        Assert.Equal([("certificates-renewal", HealthLevel.Error, _keeper.Failure.Fix)], Problems());
+        Assert.Equal([("certificates-renewal", Severity.Error, _keeper.Failure.Fix)], Problems());
 
         Directory.Delete(_files.Server.CertificateFile);
         _keeper.Check();
@@ -126,7 +126,7 @@ public sealed class RenewalTests : IDisposable
         string trusted = File.ReadAllText(_files.TrustFile);
         AuthorityFolder.Write(CaFolder, ClusterAuthority.Create(_clock), ManagedFiles.Real);
         _keeper.Check();
-        Assert.Contains("another cluster", _keeper.Failure!.Cause, StringComparison.Ordinal);
+        Assert.Contains("another cluster", _keeper.Failure!.Message, StringComparison.Ordinal);
         Assert.Equal((0, trusted), (_keeper.Renewals, File.ReadAllText(_files.TrustFile)));
     }
 
@@ -136,15 +136,15 @@ public sealed class RenewalTests : IDisposable
         CheckAt(_clock.GetUtcNow().AddYears(8));
         Assert.Empty(Problems());
         CheckAt(_clock.GetUtcNow().AddYears(1));
-        Assert.Equal([("certificates-ca", HealthLevel.Warning, "etcdctl pki rotate")], Problems());
+        Assert.Equal([("certificates-ca", Severity.Warning, "etcdctl pki rotate")], Problems());
     }
 
     [Fact]
     public void Health_NamesARotation_OverdueClients_AndWhatItCannotSee()
     {
-        Assert.Equal([("certificates-ca", HealthLevel.Unknown, "make --ca-dir readable")], Problems());
+        Assert.Equal([("certificates-ca", Severity.Unknown, "make --ca-dir readable")], Problems());
         _keeper.Change(stored => stored.Step(_clock));
-        Assert.Equal([("certificates-rotation", HealthLevel.Warning, "etcdctl pki rotate")], Problems());
+        Assert.Equal([("certificates-rotation", Severity.Warning, "etcdctl pki rotate")], Problems());
 
         var health = new HealthChecks();
         var list = new IssuedList([new(IssuedList.Stolen, "1"), new("client:cut:0123456789abcdef", IssuedList.NoKey)]);
@@ -153,7 +153,7 @@ public sealed class RenewalTests : IDisposable
             static () => [new ClientRole("cut", "0123456789abcdef"), new ClientRole("unlisted", "0123456789abcdef")]);
 
         HealthProblem[] problems = [.. health.Run().SelectMany(static result => result.Problems)];
-        Assert.Equal(HealthLevel.Error, problems[0].Level);
+        Assert.Equal(Severity.Error, problems[0].Level);
         Assert.Equal(
             ["", "\"app\" at ::1", "cut", "timed out", "unlisted"], problems.Select(static problem => problem.Cause.Split(": ")[0]));
         Assert.DoesNotContain(problems, static problem => problem.Summary.Contains("app", StringComparison.Ordinal));
@@ -169,7 +169,7 @@ public sealed class RenewalTests : IDisposable
 
         await health.RefreshAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
 
-        Assert.Equal(HealthLevel.Error, health.Run().Single(static result => result.Check == "certificates-renewal").Level);
+        Assert.Equal(Severity.Error, health.Run().Single(static result => result.Check == "certificates-renewal").Level);
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class RenewalTests : IDisposable
         Assert.Contains("version 5", later.Message, StringComparison.Ordinal);
     }
 
-    private (string Check, HealthLevel Level, string Fix)[] Problems()
+    private (string Check, Severity Level, string Fix)[] Problems()
     {
         var health = new HealthChecks();
         CertificateHealth.Declare(health, _keeper, static () => new IssuedList([]), static () => null, static () => [], static () => []);

@@ -418,7 +418,7 @@ public sealed class JoinTests
     {
         BootException rejection = await Assert.ThrowsAnyAsync<BootException>(() => attempt);
         Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
-        Assert.NotEmpty(rejection.Cure);
+        Assert.NotEmpty(rejection.Fix);
         return rejection;
     }
 

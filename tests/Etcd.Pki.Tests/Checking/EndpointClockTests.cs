@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
@@ -38,12 +39,12 @@ public sealed class EndpointClockTests : IDisposable
     public async Task Check_MembersClockDiffers_WarnsFromTwoMinutesOn(int seconds, string? warning)
     {
         IReadOnlyList<Finding> findings = await CheckAsync(["127.0.0.1"], ["server auth"], _clock.GetUtcNow().AddSeconds(seconds));
-        Finding? found = findings.FirstOrDefault(static finding => finding.Level == FindingLevel.Warning);
-        Assert.DoesNotContain(findings, static finding => finding.Level == FindingLevel.Error);
+        Finding? found = findings.FirstOrDefault(static finding => finding.Level == Severity.Warning);
+        Assert.DoesNotContain(findings, static finding => finding.Level == Severity.Error);
         if (warning is null)
             Assert.Null(found);
         else
-            Assert.True(found is not null && found.Text.Contains(warning, StringComparison.Ordinal) && found.Cure.Contains("timedatectl", StringComparison.Ordinal), string.Concat(findings));
+            Assert.True(found is not null && found.Text.Contains(warning, StringComparison.Ordinal) && found.Fix.Contains("timedatectl", StringComparison.Ordinal), string.Concat(findings));
     }
 
     [Fact]
@@ -51,7 +52,7 @@ public sealed class EndpointClockTests : IDisposable
     {
         _clock.Advance(TimeSpan.FromHours(43790)); // The leaf, issued now, outlives its CA.
         Task<IReadOnlyList<Finding>> check = CheckAsync(["127.0.0.1"], ["server auth"], _clock.GetUtcNow(), beforeCheck: () => _clock.Advance(TimeSpan.FromDays(1)));
-        Assert.Contains(await check, static finding => finding.Level == FindingLevel.Error && finding.Text.Contains("from a CA that is itself expired", StringComparison.Ordinal));
+        Assert.Contains(await check, static finding => finding.Level == Severity.Error && finding.Text.Contains("from a CA that is itself expired", StringComparison.Ordinal));
     }
 
     private async Task<IReadOnlyList<Finding>> CheckAsync(string[] hosts, string[] usages, DateTimeOffset date, Action? beforeCheck = null)

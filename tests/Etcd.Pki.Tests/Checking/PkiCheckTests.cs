@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Keys;
@@ -37,7 +38,7 @@ public sealed class PkiCheckTests : IDisposable
         Issue("peer", ["10.0.0.1"], "server auth", "client auth");
         Issue("client", [], "client auth");
         IReadOnlyList<Finding> findings = await CheckAsync(hosts: ["10.0.0.1"]);
-        Assert.All(findings, static finding => Assert.Equal(FindingLevel.Fine, finding.Level));
+        Assert.All(findings, static finding => Assert.Equal(Severity.Ok, finding.Level));
         Assert.Equal(4, findings.Count);
     }
 
@@ -46,7 +47,7 @@ public sealed class PkiCheckTests : IDisposable
     {
         Issue("server", ["10.0.0.1"], "server auth", "client auth");
         Write("ca.pem", Read("ca.pem").Replace("CERTIFICATE", "ROOT", StringComparison.Ordinal));
-        Assert.All(await CheckAsync(), static finding => Assert.Equal(FindingLevel.Fine, finding.Level));
+        Assert.All(await CheckAsync(), static finding => Assert.Equal(Severity.Ok, finding.Level));
 
         Write("server.pem", Read("server.pem").Replace("CERTIFICATE", "X509 CERTIFICATE", StringComparison.Ordinal));
         AssertError(await CheckAsync(), "server.pem", "under another label", "CERTIFICATE");
@@ -70,8 +71,8 @@ public sealed class PkiCheckTests : IDisposable
     public async Task Check_ServerWithoutClientUsage_OnlyWarnsOfTheGateway()
     {
         Issue("server", ["10.0.0.1"], "server auth");
-        Finding finding = Assert.Single(await CheckAsync(), static finding => finding.Level != FindingLevel.Fine);
-        Assert.Equal(FindingLevel.Warning, finding.Level);
+        Finding finding = Assert.Single(await CheckAsync(), static finding => finding.Level != Severity.Ok);
+        Assert.Equal(Severity.Warning, finding.Level);
         Assert.Contains("gateway", finding.Text, StringComparison.Ordinal);
     }
 
@@ -116,7 +117,7 @@ public sealed class PkiCheckTests : IDisposable
         _clock.Advance(TimeSpan.FromDays(400));
         IReadOnlyList<Finding> findings = await CheckAsync();
         AssertError(findings, "client.pem", "expired on", "cfssl sign");
-        Assert.Single(findings, static finding => finding.Level == FindingLevel.Error);
+        Assert.Single(findings, static finding => finding.Level == Severity.Error);
     }
 
     [Fact]
@@ -133,10 +134,10 @@ public sealed class PkiCheckTests : IDisposable
         Write("a b/ssl/server.pem", certificate);
         IReadOnlyList<Finding> findings = await new PkiCheck(_clock).RunAsync(new CheckRequest { Files = [P("a b")] }, TestContext.Current.CancellationToken);
         AssertError(findings, "server.pem", "lacks the usage \"server auth\"", Foundation.PosixShell.Quote(P("a b/ssl/server.pem")));
-        string cure = findings.Single(static finding => finding.Level == FindingLevel.Error).Cure;
+        string fix = findings.Single(static finding => finding.Level == Severity.Error).Fix;
         foreach ((string flag, string file) in new[] { ("-ca=", "ca/ca.pem"), ("-ca-key=", "ca/ca-key.pem"), ("-config=", "ca/config.json") })
         {
-            string rest = cure.Split(flag)[1];
+            string rest = fix.Split(flag)[1];
             Assert.Equal(P(file), Path.GetFullPath(rest[0] == '\'' ? rest.Split('\'')[1] : rest.Split(' ')[0]));
         }
     }
@@ -155,7 +156,7 @@ public sealed class PkiCheckTests : IDisposable
     {
         Issue("client", [], "client auth");
         _clock.Advance(TimeSpan.FromDays(350));
-        Assert.Contains(await CheckAsync(), static finding => finding is { Level: FindingLevel.Warning } && finding.Text.Contains("expires on", StringComparison.Ordinal));
+        Assert.Contains(await CheckAsync(), static finding => finding is { Level: Severity.Warning } && finding.Text.Contains("expires on", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -200,7 +201,7 @@ public sealed class PkiCheckTests : IDisposable
     {
         Issue("client", [], "client auth");
         File.SetUnixFileMode(P("client-key.pem"), (UnixFileMode)Convert.ToInt32("644", 8));
-        Assert.Contains(await CheckAsync(), static finding => finding is { Level: FindingLevel.Warning } && finding.Cure.StartsWith("chmod 600", StringComparison.Ordinal));
+        Assert.Contains(await CheckAsync(), static finding => finding is { Level: Severity.Warning } && finding.Fix.StartsWith("chmod 600", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -218,7 +219,7 @@ public sealed class PkiCheckTests : IDisposable
 
     [Fact]
     public async Task Check_Nothing_IsAnError() =>
-        Assert.Equal(FindingLevel.Error, Assert.Single(await new PkiCheck(_clock).RunAsync(new CheckRequest(), TestContext.Current.CancellationToken)).Level);
+        Assert.Equal(Severity.Error, Assert.Single(await new PkiCheck(_clock).RunAsync(new CheckRequest(), TestContext.Current.CancellationToken)).Level);
 
     [Fact]
     public async Task Check_UnreachableEndpoint_SaysWhatToLookAt()
@@ -240,13 +241,13 @@ public sealed class PkiCheckTests : IDisposable
         Assert.NotEmpty(error.GetProperty("cure").GetString()!);
     }
 
-    private static void AssertError(IReadOnlyList<Finding> findings, string file, string text, string cure)
+    private static void AssertError(IReadOnlyList<Finding> findings, string file, string text, string fix)
     {
         string all = string.Concat(findings);
-        Finding? finding = findings.FirstOrDefault(finding => finding.Level == FindingLevel.Error
+        Finding? finding = findings.FirstOrDefault(finding => finding.Level == Severity.Error
             && finding.Subject.EndsWith(file, StringComparison.Ordinal) && finding.Text.Contains(text, StringComparison.Ordinal));
         Assert.True(finding is not null, $"no error of {file} says \"{text}\":\n{all}");
-        Assert.Contains(cure, finding.Cure, StringComparison.Ordinal);
+        Assert.Contains(fix, finding.Fix, StringComparison.Ordinal);
     }
 
     private string SelfSigned()

@@ -96,7 +96,7 @@ public sealed class CaRotationTests : IDisposable
         Rotation().Reissue(s_life);
 
         Assert.Equal((true, true, RotationStage.TrustBoth), (Accepts(first), Rotation().WaitsForRetire, Rotation().Completed));
-        Assert.Contains("pki retire", Assert.Throws<PkiException>(() => Rotation().DropOld()).Cure, StringComparison.Ordinal);
+        Assert.Contains("pki retire", Assert.Throws<PkiException>(() => Rotation().DropOld()).Fix, StringComparison.Ordinal);
         Rotation().Retire(s_life);
         Rotation().DropOld();
         Assert.Equal((false, true), (Accepts(first), Accepts(Bundle())));
@@ -135,10 +135,10 @@ public sealed class CaRotationTests : IDisposable
     [Fact]
     public void Stages_OutOfOrder_AreRefused()
     {
-        Assert.NotNull(Assert.Throws<PkiException>(() => Rotation().Reissue(s_life)).Cure);
-        Assert.NotNull(Assert.Throws<PkiException>(() => Rotation().DropOld()).Cure);
+        Assert.NotEmpty(Assert.Throws<PkiException>(() => Rotation().Reissue(s_life)).Fix);
+        Assert.NotEmpty(Assert.Throws<PkiException>(() => Rotation().DropOld()).Fix);
         Rotation().TrustBoth(KeySpec.Default, s_life);
-        Assert.NotNull(Assert.Throws<PkiException>(() => Rotation().DropOld()).Cure);
+        Assert.NotEmpty(Assert.Throws<PkiException>(() => Rotation().DropOld()).Fix);
         Assert.Contains("rotated", Assert.Throws<PkiException>(() => new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan)).Message, StringComparison.Ordinal);
     }
 

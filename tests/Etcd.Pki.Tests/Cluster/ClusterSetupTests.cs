@@ -158,7 +158,7 @@ public sealed class ClusterSetupTests : IDisposable
         ClusterPlan plan = Plan("a=10.0.0.1");
         Apply(plan);
         File.Delete(_folder.Combine("ca/ca-key.pem"));
-        Assert.NotNull(Assert.Throws<PkiException>(() => Apply(plan)).Cure);
+        Assert.NotEmpty(Assert.Throws<PkiException>(() => Apply(plan)).Fix);
     }
 
     [Fact]
@@ -213,7 +213,7 @@ public sealed class ClusterSetupTests : IDisposable
     [InlineData("..=1.2.3.4")]
     [InlineData("ca=1.2.3.4")]
     [InlineData("client=1.2.3.4")]
-    public void ParseList_BadMembers_SayTheForm(string members) => Assert.NotNull(Assert.Throws<PkiException>(() => ClusterMember.ParseList(members)).Cure);
+    public void ParseList_BadMembers_SayTheForm(string members) => Assert.NotEmpty(Assert.Throws<PkiException>(() => ClusterMember.ParseList(members)).Fix);
 
     private static string[] FlattenYaml(string path)
     {

@@ -62,6 +62,6 @@ public sealed class PrivateKeyReaderTests
     {
         PkiException error = Assert.Throws<PkiException>(() => PrivateKey.Generate(new KeySpec(algorithm, bits)));
         Assert.Equal(2400, error.Code);
-        Assert.NotNull(error.Cure);
+        Assert.NotEmpty(error.Fix);
     }
 }

@@ -39,7 +39,7 @@ public sealed class GoJsonTests
     [InlineData(" ", "the JSON is empty")]
     [InlineData("{\"a\":", "the JSON ends too early")]
     public void Parse_HabitsOfOtherNotations_HaveAHint(string json, string hint) =>
-        Assert.Contains(hint, Assert.Throws<PkiException>(() => GoJsonValue.Parse(Encoding.UTF8.GetBytes(json))).Cure, StringComparison.Ordinal);
+        Assert.Contains(hint, Assert.Throws<PkiException>(() => GoJsonValue.Parse(Encoding.UTF8.GetBytes(json))).Fix, StringComparison.Ordinal);
 
     [Fact]
     public void Parse_DeepNesting_IsRefusedWithoutOverflow() =>
@@ -67,7 +67,7 @@ public sealed class GoJsonTests
     {
         PkiException refused = Assert.Throws<PkiException>(() => GoJsonValue.Parse(Encoding.Latin1.GetBytes("{\n\"O\": \"Müller\"}")));
         Assert.Equal("json: the text is not UTF-8", refused.Message);
-        Assert.Contains("line 2 has bytes that are not UTF-8", refused.Cure, StringComparison.Ordinal);
+        Assert.Contains("line 2 has bytes that are not UTF-8", refused.Fix, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class CallerTests
     public void CheckCaller_UnreadableCertificateBesideTheChain_IsRejected()
     {
         X509Certificate2 odd = Middle(new Traits { MoreExtensions = [new(Uuid, [5, 0], critical: false)] });
-        Assert.Contains(Uuid, NewVerifier().CheckCaller(s_leaf.RawData, [s_middle.RawData, odd.RawData]).Refusal?.Error,
+        Assert.Contains(Uuid, NewVerifier().CheckCaller(s_leaf.RawData, [s_middle.RawData, odd.RawData]).Refusal?.Message,
             StringComparison.Ordinal);
     }
 
@@ -107,7 +107,7 @@ public sealed class CallerTests
         CertificateRefusal? refusal = ChainVerifier.Verify(
             s_maker.Make(leaf, s_middle, MiddleKey).RawData, new CertificatePool([middle ?? s_middle]), new CertificatePool([s_root]),
             ChainVerifier.ClientUsage, host: null, DateTime.UtcNow).Refusal;
-        Assert.Contains(error ?? "accepted", refusal?.Error ?? "accepted", StringComparison.Ordinal);
+        Assert.Contains(error ?? "accepted", refusal?.Message ?? "accepted", StringComparison.Ordinal);
     }
 
     private static CertificateVerifier NewVerifier(X509Certificate2? revoked = null)

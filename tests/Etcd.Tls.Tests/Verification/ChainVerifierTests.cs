@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;
 using Etcd.TestKit;
@@ -70,7 +71,7 @@ public sealed partial class ChainVerifierTests : IDisposable
             string server = Write("server.pem", chain.Pem), trusted = Write("ca.pem", string.Concat(chain.Trusted.DefaultIfEmpty(s_cases.All[0].Trusted[0]).Select(static anchor => anchor.ExportCertificatePem() + "\n")));
             IReadOnlyList<Finding> findings = await new PkiCheck(TimeProvider.System).RunAsync(
                 new CheckRequest { Files = [server, trusted], Role = EtcdRole.Server, Hosts = [chain.Host] }, TestContext.Current.CancellationToken);
-            if (findings.Any(static finding => finding.Level == FindingLevel.Error) == chain.IsAccepted)
+            if (findings.Any(static finding => finding.Level == Severity.Error) == chain.IsAccepted)
                 differences.Add($"{chain.Name}: {string.Concat(findings)}");
         }
         Assert.True(differences.Count == 0, string.Join('\n', differences));
@@ -118,11 +119,11 @@ public sealed partial class ChainVerifierTests : IDisposable
     private static string? Judge(ChainCase chain, string usage)
     {
         var trusted = new CertificatePool(s_cases.All.SelectMany(static each => each.Trusted));
-        return ChainVerifier.Verify(chain.Leaf.RawDataMemory, new CertificatePool(chain.Sent), trusted, usage, usage == ChainVerifier.ServerUsage ? chain.Host : null, DateTime.UtcNow).Refusal?.Error;
+        return ChainVerifier.Verify(chain.Leaf.RawDataMemory, new CertificatePool(chain.Sent), trusted, usage, usage == ChainVerifier.ServerUsage ? chain.Host : null, DateTime.UtcNow).Refusal?.Message;
     }
 
     private static string? Refusal(X509Certificate2 leaf, X509Certificate2 root) =>
-        ChainVerifier.Verify(leaf.RawDataMemory, new CertificatePool(Array.Empty<X509Certificate2>()), new CertificatePool((X509Certificate2[])[root]), ChainVerifier.ServerUsage, "127.0.0.1", DateTime.UtcNow).Refusal?.Error;
+        ChainVerifier.Verify(leaf.RawDataMemory, new CertificatePool(Array.Empty<X509Certificate2>()), new CertificatePool((X509Certificate2[])[root]), ChainVerifier.ServerUsage, "127.0.0.1", DateTime.UtcNow).Refusal?.Message;
 
     private static void Compare(ChainCase chain, string? ours, string? gos, List<string> differences)
     {

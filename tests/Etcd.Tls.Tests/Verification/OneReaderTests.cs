@@ -32,7 +32,7 @@ public sealed class OneReaderTests : IDisposable
         X509Certificate2 leaf = _maker.Make(new Traits { Hosts = [], MoreExtensions = [names] }, root);
 
         Assert.EndsWith(
-            "is excluded by constraint \"10.0.0.0/8\"", Verify(leaf, root, "10.0.0.1").Refusal?.Error, StringComparison.Ordinal);
+            "is excluded by constraint \"10.0.0.0/8\"", Verify(leaf, root, "10.0.0.1").Refusal?.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class RemoteAddressCheckTests : IDisposable
     {
         using X509Certificate2 certificate = _pki.Issue(hosts: names.Split(',', StringSplitOptions.RemoveEmptyEntries)).Load();
         TlsRefusal? refusal = await new RemoteAddressCheck(new FakeNames()).CheckAsync(certificate, IPAddress.Loopback.MapToIPv6(), TestContext.Current.CancellationToken);
-        Assert.Equal(error, refusal?.Error);
+        Assert.Equal(error, refusal?.Message);
     }
 
     /// <summary>The same over a peer listener: the handshake succeeds, then the connection ends, and the log says why.</summary>

@@ -55,7 +55,7 @@ internal sealed class HelloTarget : FuzzTarget
     private static void CheckEnd(SslSession session, PipeWriter answers)
     {
         bool isOver = session.Failure is null
-            && HandshakeTexts.Explain(session, new FirstBytes(true, 0), new TlsSettings()).Error.Length > 0
+            && HandshakeTexts.Explain(session, new FirstBytes(true, 0), new TlsSettings()).Message.Length > 0
             && session.Read(new byte[10], out _) == ReadOutcome.Failed
             && !session.Write("x"u8, answers);
         if (!isOver)

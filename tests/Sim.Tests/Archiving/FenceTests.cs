@@ -17,7 +17,7 @@ public sealed class FenceTests
 
     private SimMember Only => _cluster.Members[0];
 
-    private bool IsFenced => Only.Running!.Health.Run().Single(static result => result.Check == "archive-fence").Level == HealthLevel.Error;
+    private bool IsFenced => Only.Running!.Health.Run().Single(static result => result.Check == "archive-fence").Level == Severity.Error;
 
     [Fact]
     public void Fence_StopsChangesRenewalsAndQuorumReads()

@@ -113,14 +113,14 @@ public sealed class KeyTroubleTests
         secrets.SwitchOn();
         secrets.Restart(member, isFirst ? [down, secrets.Source] : [secrets.Source, down]);
         secrets.AssertSecrets(member);
-        Assert.Equal([(HealthLevel.Warning, warning)], Problems());
+        Assert.Equal([(Severity.Warning, warning)], Problems());
 
         down.IsSealed = false;
         secrets.Rotate(member);
         secrets.Cluster.Idle(31);
         Assert.Empty(Problems());
 
-        IEnumerable<(HealthLevel, string)> Problems() => member.Running!.Health.Run()
+        IEnumerable<(Severity, string)> Problems() => member.Running!.Health.Run()
             .Single(static result => result.Check == "encryption-key").Problems.Select(static one => (one.Level, one.Summary));
     }
 
@@ -135,7 +135,7 @@ public sealed class KeyTroubleTests
         secrets.WriteSecrets();
         Assert.Equal("unseal it", member.Running!.Encryption!.Problem?.Fix);
         HealthResult key = member.Running.Health.Run().Single(static result => result.Check == "encryption-key");
-        Assert.Equal((HealthRisk.Restart, HealthLevel.Error), (key.Risk, key.Level));
+        Assert.Equal((HealthRisk.Restart, Severity.Error), (key.Risk, key.Level));
         Assert.Equal(KeyError.Unavailable, Assert.Throws<KeyException>(() => secrets.Rotate(member)).Error);
         Assert.True(member.Running.Encryption.IsDone);
 

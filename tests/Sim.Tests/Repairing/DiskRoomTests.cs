@@ -19,11 +19,11 @@ public sealed class DiskRoomTests
         if (restarts)
             secrets.Restart(lone);
 
-        Assert.Equal(HealthLevel.Error, LevelOf(lone));
+        Assert.Equal(Severity.Error, LevelOf(lone));
         lone.Drive.ReportedFreeBytes = lone.Options.WalSegmentBytes;
-        Assert.Equal(HealthLevel.Ok, LevelOf(lone));
+        Assert.Equal(Severity.Ok, LevelOf(lone));
     }
 
-    private static HealthLevel LevelOf(SimMember member) =>
+    private static Severity LevelOf(SimMember member) =>
         member.Running!.Health.Run().Single(static result => result.Check == "disk-room").Level;
 }

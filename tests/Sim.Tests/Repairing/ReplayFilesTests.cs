@@ -16,7 +16,7 @@ public sealed class ReplayFilesTests
     {
         SecretCluster secrets = StartAndLose(lost, repairsItself: true);
         secrets.Cluster.Idle(35);
-        Assert.Equal(HealthLevel.Ok, LevelOf(secrets));
+        Assert.Equal(Severity.Ok, LevelOf(secrets));
 
         secrets.Restart(secrets.Members[0]);
 
@@ -33,7 +33,7 @@ public sealed class ReplayFilesTests
     {
         SecretCluster secrets = StartAndLose(lost, repairsItself);
         secrets.Cluster.Idle(35);
-        Assert.Equal(HealthLevel.Error, LevelOf(secrets));
+        Assert.Equal(Severity.Error, LevelOf(secrets));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ReplayFilesTests
         lone.Disk.DeleteFile(FilesOf(lone, isSnap: false)[1]);
         secrets.Cluster.Idle(35);
 
-        Assert.Equal(HealthLevel.Ok, LevelOf(secrets));
+        Assert.Equal(Severity.Ok, LevelOf(secrets));
         secrets.Restart(lone);
         secrets.AssertSecrets(lone);
     }
@@ -69,7 +69,7 @@ public sealed class ReplayFilesTests
         Assert.Equal((true, false), (lone.Running!.Kv.KeyCount > 0, lone.Running.V2.HasKeys));
     }
 
-    private static HealthLevel LevelOf(SecretCluster secrets) =>
+    private static Severity LevelOf(SecretCluster secrets) =>
         secrets.Members[0].Running!.Health.Run().Single(static result => result.Check == "start-log").Level;
 
     private static SecretCluster StartAndLose(string lost, bool repairsItself)
@@ -86,7 +86,7 @@ public sealed class ReplayFilesTests
             secrets.Cluster.Write(2);
         while (!isSnap && FilesOf(lone, isSnap).Length < 3);
         secrets.Cluster.Idle(1);
-        Assert.Equal(HealthLevel.Ok, LevelOf(secrets));
+        Assert.Equal(Severity.Ok, LevelOf(secrets));
         string[] files = FilesOf(lone, isSnap);
         foreach (string path in files[lost switch { "older segments" => ..^1, "middle segment" => 1..2, "last segment" => ^1.., _ => .. }])
         {

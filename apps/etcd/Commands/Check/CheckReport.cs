@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Foundation.Health;
+using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 
@@ -8,7 +9,7 @@ namespace Etcd.App.Commands.Check;
 
 /// <summary>One reason why <c>etcd check</c> fails.</summary>
 /// <param name="Need">What is missing or wrong, such as <c>key</c> or <c>archive</c>.</param>
-internal sealed record CheckProblem(string Need, string Message, string Fix);
+internal sealed record CheckProblem(string Need, string Message, string Fix) : Problem(Message, Fix);
 
 /// <summary>What <c>etcd check</c> has found. A member starts in spite of warnings.</summary>
 internal sealed record CheckReport
@@ -52,7 +53,7 @@ internal sealed record CheckReport
     public CheckReport WithWarnings(IEnumerable<string> found) => this with { Warnings = [.. Warnings.Union(found)] };
 
     public CheckReport WithFindings(IEnumerable<StartFinding> findings) => findings.Aggregate(this, static (report, finding) =>
-        finding.Problem.Level != HealthLevel.Warning
+        finding.Problem.Level != Severity.Warning
             ? report.WithProblems(finding.Need, new BootException(finding.Problem.Cause, finding.Problem.Fix))
             : report.WithWarnings([$"{finding.Problem.Cause}; {finding.Problem.Fix}"]));
 

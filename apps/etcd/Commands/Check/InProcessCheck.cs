@@ -33,7 +33,7 @@ internal static class InProcessCheck
         Task archive = CheckArchiveAsync(options, cancellationToken);
         var start = new NextStart(options, present: null, log, cancellationToken);
         List<StartFinding> findings = await Task.Run(start.Judge, cancellationToken);
-        bool hasKey = !findings.Exists(static finding => finding.Need is "key" or "files" && finding.Problem.Level == HealthLevel.Error);
+        bool hasKey = !findings.Exists(static finding => finding.Need is "key" or "files" && finding.Problem.Level == Severity.Error);
         findings.AddRange(StartFinding.Collect((CheckReport.Renewal, () => CheckRenewal(options, hasKey))));
         await archive.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();

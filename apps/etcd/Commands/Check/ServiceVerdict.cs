@@ -28,7 +28,7 @@ internal static class ServiceVerdict
         // The trial has named the files whose lack has stopped it.
         bool hasFailed = !report.WouldStart;
         report = report.WithFindings(new NextBoot(unit, paths.Select(service.PathOf), isRunning: member is not null).Judge()
-            .Where(finding => finding.Problem.Level != HealthLevel.Error || !hasFailed));
+            .Where(finding => finding.Problem.Level != Severity.Error || !hasFailed));
         if (!UnitFiles.HasSystemd || !Environment.IsPrivilegedProcess)
             return report;
         if (!hasFailed && member is not null && options is not null)

@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Cli.Text;
 using Etcd.Foundation;
+using Etcd.Foundation.Remedies;
 using Etcd.Protocol.Archiving;
 using Etcd.Restoring;
 
@@ -16,7 +17,7 @@ internal sealed class StatusReport
     private const string LagMessageEnd = " cannot be restored yet";
 
     private readonly ArchiveStatusResponse _status;
-    private readonly Problem[] _problems;
+    private readonly SharedProblem[] _problems;
     private readonly string[] _outdated;
     private readonly bool _isStarting, _hasAskedWriter, _keepsSettings, _keepsCas, _isFenced, _isForked;
 
@@ -34,7 +35,7 @@ internal sealed class StatusReport
             .SelectMany(one => one.Problems.Where(fault => !IsOutdated(one, fault)).Concat(OtherSettingsOf(one))
                 .Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
-            .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
+            .Select(static same => new SharedProblem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
     }
 
     public bool IsHealthy => _problems.Length == 0 && _status.Spans.Count > 0 && _hasAskedWriter;
@@ -100,7 +101,7 @@ internal sealed class StatusReport
             Line("unknown", $"no response from {string.Join(", ", Silent)}");
         foreach (string member in _outdated)
             Line("note", $"{member} does not follow the archive, which other members keep current; `etcdctl doctor` checks that member");
-        foreach (Problem problem in _problems)
+        foreach (SharedProblem problem in _problems)
         {
             Line("problem", $"{string.Join(", ", problem.Members)}: {problem.Message}");
             Line("fix", problem.Fix);
@@ -231,7 +232,7 @@ internal sealed class StatusReport
     private void WriteProblems(Utf8JsonWriter json)
     {
         json.WriteStartArray("problems");
-        foreach (Problem problem in _problems)
+        foreach (SharedProblem problem in _problems)
         {
             json.WriteStartObject();
             json.WriteStartArray("members");
@@ -244,5 +245,5 @@ internal sealed class StatusReport
         json.WriteEndArray();
     }
 
-    private sealed record Problem(string[] Members, string Message, string Fix);
+    private sealed record SharedProblem(string[] Members, string Message, string Fix) : Problem(Message, Fix);
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
@@ -88,7 +89,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             if (text is not null)
                 folder.CheckIsFreeFor(CsrReader.Read(text).PublicKey);
             // Nothing but the request is sent, also from a file that has the key in it.
-            return text is null ? null : Etcd.Pki.Pem.PemItem.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
+            return text is null ? null : PemItem.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
         });
         EtcdClient client = await invocation.ConnectAsync();
         PkiCommands.Guard(() => folder.CheckIsOfCluster(invocation.Settings!.Tls.CaCert));

@@ -6,6 +6,7 @@ using Etcd.Doctor;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Moving;
 using Etcd.Doctor.Security;
+using Etcd.Foundation.Health;
 using Etcdctl.Cli;
 using static Etcdctl.Commands.Doctor.ClusterView;
 

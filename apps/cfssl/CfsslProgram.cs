@@ -1,7 +1,7 @@
 using Cfssl.Commands;
+using Etcd.Certificates.Errors;
 using Etcd.Cli;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;

@@ -13,7 +13,7 @@ internal static class RequestFile
     private static readonly string[] s_nameFields = ["C", "ST", "L", "O", "OU", "E", "OID"];
 
     /// <param name="file">Its name, or <c>-</c> for standard input.</param>
-    /// <exception cref="Etcd.Pki.Errors.PkiException">It cannot be read, or is not a request.</exception>
+    /// <exception cref="Etcd.Certificates.Errors.PkiException">It cannot be read, or is not a request.</exception>
     public static RequestSpec Read(CommandContext context, string file)
     {
         GoJsonValue json = GoJsonValue.Parse(context.Console.ReadFileOrInput(file));

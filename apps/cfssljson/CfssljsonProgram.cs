@@ -1,6 +1,6 @@
+using Etcd.Certificates.Errors;
 using Etcd.Cli;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Text;
 using Etcd.Pki.Tools;
 

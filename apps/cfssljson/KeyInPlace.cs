@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
 
 namespace Cfssljson;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Files;
+using Etcd.Certificates.Files;
 
 namespace Cfssljson;
 

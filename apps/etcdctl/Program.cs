@@ -1,8 +1,8 @@
 using System.Security.Authentication;
+using Etcd.Certificates.Verifying;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcdctl.Cli;
 using Etcdctl.Commands;
 using Etcdctl.V2;

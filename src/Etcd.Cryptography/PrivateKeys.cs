@@ -1,7 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Cryptography;
 
@@ -14,6 +13,8 @@ namespace Etcd.Cryptography;
 /// </code></remarks>
 public static class PrivateKeys
 {
+    public const string RsaOid = "1.2.840.113549.1.1.1", EcOid = "1.2.840.10045.2.1";
+
 
     private const string Readable =
         "only RSA, ECDSA (P-256, P-384, P-521), Ed25519 and ML-DSA keys in PKCS#1, PKCS#8 or SEC 1 form can be read";
@@ -41,8 +42,8 @@ public static class PrivateKeys
             byte[] key = fields.ReadOctetString();
             return algorithm.ReadObjectIdentifier() switch
             {
-                CertificateSignatures.RsaKey => ReadRsa(key),
-                CertificateSignatures.EcKey =>
+                RsaOid => ReadRsa(key),
+                EcOid =>
                     ReadEc(Open(key), algorithm.HasData && IsOid(algorithm) ? algorithm.ReadObjectIdentifier() : null),
                 var oid => OpenSslKey.FromPrivate(OpenSslAlgorithm.Find(oid) ?? throw new CryptographicException(), key),
             };

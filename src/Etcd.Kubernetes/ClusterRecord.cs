@@ -1,7 +1,7 @@
 using System.Globalization;
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Networking.Dialling;
 using Etcd.Proxy.Forwarding;
 

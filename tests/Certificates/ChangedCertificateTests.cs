@@ -3,8 +3,8 @@ using Certificates.Generating;
 using Certificates.Oracle;
 using Certificates.Probing;
 using Certificates.Roles;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.TestKit;
 
 namespace Certificates;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Reading;
 
 namespace Cfssl.Tests;
 

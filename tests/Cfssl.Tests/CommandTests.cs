@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Reading;
 using Etcd.TestKit;
 
 namespace Cfssl.Tests;

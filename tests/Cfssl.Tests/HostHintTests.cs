@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
 using Etcd.TestKit;
 
 namespace Cfssl.Tests;

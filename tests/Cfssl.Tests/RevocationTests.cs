@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Signing;
 using Etcd.TestKit;
 
@@ -140,7 +140,7 @@ public sealed class RevocationTests : IDisposable
         var database = global::Cfssl.Store.CertificateDatabase.OpenConfigured(config);
         var record = new global::Cfssl.Store.CertificateRecord("1", "aa", "", "good", 0, DateTimeOffset.UtcNow, default, "pem");
         database.Insert(record);
-        Assert.Equal(11000, Assert.Throws<Etcd.Pki.Errors.PkiException>(() => database.Insert(record)).Code);
+        Assert.Equal(11000, Assert.Throws<Etcd.Certificates.Errors.PkiException>(() => database.Insert(record)).Code);
     }
 
     [Theory]

@@ -1,7 +1,7 @@
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 using Etcd.TestKit;
 
 namespace Etcd.Pki.Tests;

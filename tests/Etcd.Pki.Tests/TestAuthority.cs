@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Foundation;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;

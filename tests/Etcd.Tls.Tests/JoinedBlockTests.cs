@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Files;
 using Etcd.TestKit;
 using Etcd.Tls.Material;
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;

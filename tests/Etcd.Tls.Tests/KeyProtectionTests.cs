@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
-using Etcd.Pki.Keys;
 using Etcd.TestKit;
 
 namespace Etcd.Tls.Tests;

@@ -1,5 +1,5 @@
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Tls.Tests;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Names;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Names;
 using Etcd.TestKit;
 
 namespace Etcd.Tls.Tests;

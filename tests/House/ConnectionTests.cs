@@ -26,10 +26,10 @@ public sealed class ConnectionTests
     [Theory]
     [InlineData(@"GetNameInfo\(|ImportFromPemFile|LoadCertificateFromFile|CreateFromPemFile|CreateFromEncryptedPem|\bServerCertificate =")]
     [InlineData(@"[cC]ertificates\.ImportFromPem|ClientCertificates = \[|SslStreamCertificateContext\.Create")]
-    public void Source_OutsideCryptography_HasNoWayOfItsOwnForCertificates(string way) =>
+    public void Source_OutsideTheHomeOfCertificates_HasNoWayOfItsOwnForCertificates(string way) =>
         Assert.DoesNotContain(
             Repository.Sources("src").Concat(Repository.Sources("apps")),
-            path => Has(path, way) && !path.Contains("Etcd.Cryptography", StringComparison.Ordinal));
+            path => Has(path, way) && !path.Contains("Etcd.Certificates/Keys/", StringComparison.Ordinal));
 
     private static bool Has(string path, string pattern) =>
         Regex.IsMatch(File.ReadAllText(path), pattern, RegexOptions.None, TimeSpan.FromSeconds(10));

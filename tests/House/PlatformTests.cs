@@ -13,7 +13,7 @@ public sealed class PlatformTests
     [
         "apps/cfssl/Store/SystemSqlite.cs",
         "src/Etcd.Cryptography/Aes256Gcm.cs",
-        "src/Etcd.Cryptography/Certificates/TlsContexts.cs",
+        "src/Etcd.Certificates/Keys/TlsContexts.cs",
         "src/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
         "src/Etcd.Cryptography/OpenSslKey.cs",
         "src/Etcd.Cryptography/OpenSslLibrary.cs",
@@ -25,7 +25,7 @@ public sealed class PlatformTests
     [Fact]
     public void NativeCalls_OutsideTheSeam_GoOnlyToOptionalLibraries()
     {
-        Assert.Equal(s_bindings, Sources($@"{Import}|\bNativeLibrary\.").Where(IsOutside));
+        Assert.Equal(s_bindings.Order(StringComparer.Ordinal), Sources($@"{Import}|\bNativeLibrary\.").Where(IsOutside));
         Assert.DoesNotContain(Sources($@"{Import}\(""|\bSetRawSocketOption\b"), IsOutside);
     }
 

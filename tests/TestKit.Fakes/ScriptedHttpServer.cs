@@ -8,7 +8,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Web;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Keys;
 
 namespace Etcd.TestKit.Fakes;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.TestKit.Processes;
 

@@ -2,8 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Revocation;
 
 namespace Etcd.TestKit;

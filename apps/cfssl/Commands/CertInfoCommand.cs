@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Cfssl.Store;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Cfssl.Signing;
 using Cfssl.Store;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Revocation;
 
 namespace Cfssl.Commands;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Cfssl.Signing;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 

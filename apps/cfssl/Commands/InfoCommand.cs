@@ -1,5 +1,5 @@
 using Cfssl.Signing;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;

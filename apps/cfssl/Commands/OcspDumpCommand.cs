@@ -1,5 +1,5 @@
 using Cfssl.Store;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 
 namespace Cfssl.Commands;
 

@@ -1,7 +1,7 @@
 using Cfssl.Server;
 using Cfssl.Store;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Pki.Revocation;
 
 namespace Cfssl.Commands;

@@ -1,5 +1,5 @@
 using Cfssl.Store;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Revocation;
 
 namespace Cfssl.Commands;

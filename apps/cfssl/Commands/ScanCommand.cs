@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Cfssl.Scanning;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Text;
 
 namespace Cfssl.Commands;

@@ -1,6 +1,6 @@
 using Cfssl.Signing;
 using Cfssl.Store;
-using Etcd.Pki.Files;
+using Etcd.Certificates.Files;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 

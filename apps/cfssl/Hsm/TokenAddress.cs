@@ -1,6 +1,6 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Cryptography.Tokens;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 
 namespace Cfssl.Hsm;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Etcd.Certificates.Errors;
 using Etcd.Cryptography.Tokens;
-using Etcd.Pki.Errors;
 
 namespace Cfssl.Hsm;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Names;
 using Etcd.Pki.Signing;
 
 namespace Cfssl.Scanning;

@@ -3,8 +3,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Remote;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 
 namespace Cfssl.Scanning;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Text;
 
 namespace Cfssl.Server;

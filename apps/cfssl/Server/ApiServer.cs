@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Text;
 using Microsoft.AspNetCore.Http;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Cfssl.Commands;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;

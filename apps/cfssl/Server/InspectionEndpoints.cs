@@ -2,10 +2,11 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Cfssl.Commands;
 using Cfssl.Store;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Bundles;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 

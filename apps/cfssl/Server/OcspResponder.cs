@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Security.Cryptography;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Revocation;
 using Etcd.Pki.Text;
 using Microsoft.AspNetCore.Http;

@@ -3,11 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 using Cfssl.Commands;
 using Cfssl.Signing;
 using Cfssl.Store;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Revocation;
-using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 
 namespace Cfssl.Server;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
 using Etcd.Foundation;
 using Etcd.Pki.Bundles;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Cfssl.Hsm;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 
 namespace Cfssl.Signing;
 

@@ -1,7 +1,7 @@
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Revocation;
 
 namespace Cfssl.Signing;

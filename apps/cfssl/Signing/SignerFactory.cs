@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography.EncryptedKeys;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Signing;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Pki.Text;
 using Microsoft.Data.Sqlite;
 

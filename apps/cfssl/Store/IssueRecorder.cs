@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
 using Etcd.Pki.Signing;
 

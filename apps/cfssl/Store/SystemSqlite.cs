@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation.Platform;
-using Etcd.Pki.Errors;
 using SQLitePCL;
 
 namespace Cfssl.Store;

@@ -1,7 +1,7 @@
 using System.Net.Security;
+using Etcd.Certificates.Verifying;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Cryptography.Certificates;
 using Etcd.Doctor.Facts;
 using Etcd.Foundation.Files;
 using Etcd.Networking.Dialling;

@@ -1,9 +1,9 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;

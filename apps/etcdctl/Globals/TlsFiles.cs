@@ -1,9 +1,11 @@
 using System.Net.Security;
 using System.Security.Cryptography;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Verifying;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;

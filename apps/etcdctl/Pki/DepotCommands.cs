@@ -1,8 +1,8 @@
 using System.Formats.Tar;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Reading;
 using Etcd.Cli;
 using Etcd.Pki.Depot;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Signing;
 using Etcdctl.Cli;
 using Etcdctl.Globals;

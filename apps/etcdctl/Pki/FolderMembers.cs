@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Text.RegularExpressions;
+using Etcd.Certificates.Files;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Security;
 using Etcdctl.Cli;

@@ -1,13 +1,13 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Doctor.Facts;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Names;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
 

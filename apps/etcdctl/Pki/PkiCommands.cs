@@ -1,9 +1,9 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Text;
 using Etcdctl.Cli;
 

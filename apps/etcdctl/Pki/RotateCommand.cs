@@ -1,7 +1,7 @@
+using Etcd.Certificates.Keys;
 using Etcd.Cli;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;

@@ -1,6 +1,6 @@
+using Etcd.Certificates.Keys;
 using Etcd.Cli;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;

@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Offline.Restore;
-using Etcd.Pki.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;

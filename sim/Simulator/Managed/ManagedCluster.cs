@@ -1,12 +1,12 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Joining;
 using Etcd.Simulation.Clients;

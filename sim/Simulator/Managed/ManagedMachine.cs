@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Certificates.Errors;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Enrollment;
@@ -13,7 +14,6 @@ using Etcd.Foundation.Remedies;
 using Etcd.Foundation.Threading;
 using Etcd.Kubernetes;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Simulation.Managed;
 

@@ -36,7 +36,7 @@ namespace Etcd.Pki
     internal sealed class SHA256 : SeededSecrets;
 }
 
-namespace Etcd.Pki.Signing
+namespace Etcd.Certificates.Reading
 {
     /// <summary>A certificate's serial number decides when it is renewed.</summary>
     internal static class SerialNumbers

@@ -1,10 +1,10 @@
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Audit.Records;
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Authority;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
-using Etcd.Pki.Errors;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Google.Protobuf;

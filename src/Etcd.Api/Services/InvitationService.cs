@@ -1,9 +1,9 @@
 using Etcd.Api.Pipeline;
 using Etcd.Audit.Records;
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Joining;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
-using Etcd.Pki.Errors;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Google.Protobuf;

@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using System.Security.Authentication;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Networking.Dialling;
 
 namespace Etcd.Archive.Stores.Buckets;

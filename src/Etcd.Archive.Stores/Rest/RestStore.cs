@@ -1,6 +1,6 @@
 using System.Net;
 using Etcd.Archive.Stores.Buckets;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Archive.Stores.Rest;
 

@@ -1,7 +1,7 @@
 using Amazon;
 using Amazon.Runtime;
 using Etcd.Archive.Stores.Buckets;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Networking.Dialling;
 
 namespace Etcd.Archive.Stores.S3;

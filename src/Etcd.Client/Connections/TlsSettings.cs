@@ -1,5 +1,7 @@
 using System.Net.Security;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Certificates.Names;
 using Etcd.Doctor.Facts;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;

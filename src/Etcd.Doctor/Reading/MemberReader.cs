@@ -3,13 +3,13 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Client;
-using Etcd.Cryptography.Certificates;
 using Etcd.Doctor.Facts;
 using Etcd.Networking;
 using Etcd.Networking.Dialling;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Monitoring;
 

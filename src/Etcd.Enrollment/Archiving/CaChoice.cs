@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Boot;

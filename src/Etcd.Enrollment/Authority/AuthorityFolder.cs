@@ -1,9 +1,9 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Authority;

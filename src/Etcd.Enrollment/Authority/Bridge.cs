@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 

@@ -1,11 +1,12 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 

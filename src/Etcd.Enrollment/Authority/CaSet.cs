@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Names;
 
 namespace Etcd.Enrollment.Authority;
 

@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;

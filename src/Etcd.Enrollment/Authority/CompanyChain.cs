@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 

@@ -1,5 +1,5 @@
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Access;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;

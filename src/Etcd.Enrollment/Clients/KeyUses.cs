@@ -1,8 +1,8 @@
 using System.Globalization;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 using Etcd.Server.Workers;
 

@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;

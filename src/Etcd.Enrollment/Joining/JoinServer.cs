@@ -6,11 +6,11 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Audit.Records;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Verifying;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Peers;
 

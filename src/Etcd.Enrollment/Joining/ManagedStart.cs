@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;

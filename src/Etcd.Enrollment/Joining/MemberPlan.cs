@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 
 namespace Etcd.Enrollment.Joining;
 

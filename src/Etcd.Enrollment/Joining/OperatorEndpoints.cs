@@ -1,7 +1,7 @@
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Joining;

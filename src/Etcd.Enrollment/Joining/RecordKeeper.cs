@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Server;
 using Etcd.Server.Boot;

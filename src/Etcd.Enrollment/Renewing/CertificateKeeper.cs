@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
@@ -8,7 +9,6 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Remedies;
 using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Server.Workers;
 

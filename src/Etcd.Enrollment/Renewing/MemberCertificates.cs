@@ -1,6 +1,6 @@
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Renewing;

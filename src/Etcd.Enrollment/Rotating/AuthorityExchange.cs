@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;

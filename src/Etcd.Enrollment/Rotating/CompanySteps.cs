@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
 using Etcd.Enrollment.Authority;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 

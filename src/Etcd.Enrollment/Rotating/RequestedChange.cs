@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 

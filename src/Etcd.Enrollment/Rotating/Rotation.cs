@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.FailPoints;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;

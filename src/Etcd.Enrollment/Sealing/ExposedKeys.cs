@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
+using Etcd.Certificates.Errors;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Sealing;

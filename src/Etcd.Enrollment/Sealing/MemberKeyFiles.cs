@@ -1,3 +1,6 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
@@ -6,9 +9,6 @@ using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Remedies;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Server.Encrypting;
 

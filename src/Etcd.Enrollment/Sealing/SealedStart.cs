@@ -1,13 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Networking;
 
 namespace Etcd.Grpc.Client;

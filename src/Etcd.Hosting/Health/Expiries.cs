@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Archive.Stores;
+using Etcd.Certificates.Errors;
 using Etcd.Encryption;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Health;
@@ -10,7 +11,6 @@ using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 

@@ -1,7 +1,7 @@
 using System.Text;
+using Etcd.Certificates.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 
 namespace Etcd.Hosting.Restarting;
 

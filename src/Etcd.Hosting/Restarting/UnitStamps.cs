@@ -1,6 +1,6 @@
 using System.Globalization;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
 using Etcd.Settings;
 
 namespace Etcd.Hosting.Restarting;

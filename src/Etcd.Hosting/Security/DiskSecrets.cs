@@ -1,14 +1,14 @@
 using System.Text;
 using Etcd.Audit.Reading;
 using Etcd.Audit.Writing;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Enrollment.Sealing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Protocol.Security;
 using Etcd.Settings;
 using Etcd.Tls;

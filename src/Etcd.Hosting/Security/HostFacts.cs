@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Names;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;

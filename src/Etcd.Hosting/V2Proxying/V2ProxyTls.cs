@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Hosting.Configuration;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Tls;
 
 namespace Etcd.Hosting.V2Proxying;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
 using Etcd.Foundation;
 using Etcd.Foundation.Memory;
 using Etcd.Http.Blocks;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Networking.Dialling;

@@ -1,13 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;

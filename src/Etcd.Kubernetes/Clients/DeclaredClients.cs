@@ -1,8 +1,8 @@
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Clients;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;

@@ -1,9 +1,9 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Kubernetes.Starting;

@@ -1,6 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Networking.Dialling;

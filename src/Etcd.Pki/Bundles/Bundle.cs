@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Bundles;

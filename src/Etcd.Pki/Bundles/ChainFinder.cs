@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Inspection;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Pki.Bundles;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Checking;
 

@@ -5,14 +5,14 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Names;
 
 namespace Etcd.Pki.Checking;
 

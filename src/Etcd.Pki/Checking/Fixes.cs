@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;

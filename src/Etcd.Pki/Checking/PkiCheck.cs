@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Checking;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Pki.Cluster;

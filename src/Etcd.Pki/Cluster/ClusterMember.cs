@@ -1,6 +1,6 @@
 using System.Net;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
 
 namespace Etcd.Pki.Cluster;
 

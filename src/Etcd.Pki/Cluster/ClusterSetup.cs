@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 

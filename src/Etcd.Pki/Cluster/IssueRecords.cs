@@ -1,12 +1,12 @@
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Revocation;
 
 namespace Etcd.Pki.Cluster;

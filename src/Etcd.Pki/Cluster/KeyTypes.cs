@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Pki.Cluster;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
 using Etcd.Settings;
 
 namespace Etcd.Pki.Cluster;

@@ -1,10 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Rotating;
 using Etcd.Pki.Signing;

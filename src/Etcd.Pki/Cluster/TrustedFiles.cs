@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Cluster;
 

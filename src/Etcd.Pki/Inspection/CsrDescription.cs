@@ -3,9 +3,10 @@ using System.Net;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 

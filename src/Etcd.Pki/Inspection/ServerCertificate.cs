@@ -2,8 +2,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Remote;
 
 namespace Etcd.Pki.Inspection;

@@ -2,8 +2,8 @@ using System.Formats.Asn1;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Pki.Managed;

@@ -1,10 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Pki.Managed;

@@ -1,10 +1,10 @@
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 
 namespace Etcd.Pki.Managed;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
 using static Etcd.Pki.Cluster.ClusterCertificates;
 
 namespace Etcd.Pki.Managed;

@@ -1,13 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
-using static Etcd.Pki.Files.FileReplacement;
+using static Etcd.Certificates.Files.FileReplacement;
 
 namespace Etcd.Pki.Managed;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Text;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
+using Etcd.Certificates.Errors;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 

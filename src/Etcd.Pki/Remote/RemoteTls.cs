@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Pki.Remote;
 

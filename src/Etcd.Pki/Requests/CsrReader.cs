@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Names;
 
 namespace Etcd.Pki.Requests;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Requests;

@@ -1,8 +1,8 @@
 using System.Formats.Asn1;
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Pki.Signing;
 
 namespace Etcd.Pki.Revocation;

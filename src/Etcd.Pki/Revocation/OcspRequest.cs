@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Numerics;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 
 namespace Etcd.Pki.Revocation;
 

@@ -1,9 +1,9 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Pki.Revocation;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 
 namespace Etcd.Pki.Revocation;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Numerics;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 
 namespace Etcd.Pki.Revocation;
 

@@ -1,5 +1,5 @@
 using System.Formats.Asn1;
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
 
 namespace Etcd.Pki.Revocation;
 

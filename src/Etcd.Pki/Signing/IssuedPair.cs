@@ -1,4 +1,4 @@
-using Etcd.Pki.Keys;
+using Etcd.Certificates.Keys;
 
 namespace Etcd.Pki.Signing;
 

@@ -1,10 +1,11 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Cryptography;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;

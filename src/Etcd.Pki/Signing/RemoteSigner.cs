@@ -1,4 +1,4 @@
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Text;

@@ -1,5 +1,5 @@
-using Etcd.Pki.Errors;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 

@@ -1,5 +1,5 @@
+using Etcd.Certificates.Errors;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Text;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Etcd.Certificates.Errors;
 using Etcd.GoText;
-using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Text;
 

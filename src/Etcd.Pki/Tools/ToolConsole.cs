@@ -1,8 +1,8 @@
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 
 namespace Etcd.Pki.Tools;
 

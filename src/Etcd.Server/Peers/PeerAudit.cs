@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Audit.Format;
 using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;

@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation.FailPoints;
+using Etcd.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -172,7 +173,7 @@ public sealed class AuthStore
             return EtcdError.RoleNotFound;
         if (user.Roles.Contains(roleName))
             return null;
-        CommitUser(WithRoles(user, user.Roles.Append(roleName).Order(GoText.GoStringComparer.Instance)));
+        CommitUser(WithRoles(user, user.Roles.Append(roleName).Order(GoStringComparer.Instance)));
         return null;
     }
 

@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Metrics;
-using Etcd.Pki.Checking;
-using Etcd.Pki.Names;
-using Etcd.Pki.Signing;
 
 namespace Etcd.Tls;
 

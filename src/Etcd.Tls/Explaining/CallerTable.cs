@@ -1,6 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
 
 namespace Etcd.Tls.Explaining;
 

@@ -1,8 +1,8 @@
 using System.Net;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Names;
-using Etcd.Pki.Signing;
 using Etcd.Tls.Material;
 
 namespace Etcd.Tls.Explaining;

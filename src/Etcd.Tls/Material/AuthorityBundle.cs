@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 
 namespace Etcd.Tls.Material;

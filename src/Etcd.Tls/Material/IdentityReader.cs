@@ -1,9 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Logging;
-using Etcd.Pki.Names;
 
 namespace Etcd.Tls.Material;
 

@@ -1,7 +1,6 @@
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Foundation.Files;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 
 namespace Etcd.Tls.Material;
 

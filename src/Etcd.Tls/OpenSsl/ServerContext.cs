@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;
 

@@ -1,4 +1,4 @@
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation.Logging;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;

@@ -1,8 +1,10 @@
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Tls.Material;
 
 namespace Etcd.Tls.Verification;

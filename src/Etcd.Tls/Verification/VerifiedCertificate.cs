@@ -1,6 +1,6 @@
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Reading;
 using Etcd.Tls.Material;
 
 namespace Etcd.Tls.Verification;

@@ -1,4 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Archiving;
@@ -7,8 +9,6 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;

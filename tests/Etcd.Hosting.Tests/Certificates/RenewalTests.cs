@@ -1,4 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Names;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
@@ -6,9 +8,7 @@ using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;
 using Microsoft.Extensions.Time.Testing;

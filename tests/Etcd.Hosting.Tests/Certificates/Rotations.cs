@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
 
 namespace Etcd.Hosting.Tests.Certificates;

@@ -1,12 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;

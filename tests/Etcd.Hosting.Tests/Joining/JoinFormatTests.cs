@@ -1,7 +1,7 @@
+using Etcd.Certificates.Errors;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Joining;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 
 namespace Etcd.Hosting.Tests.Joining;

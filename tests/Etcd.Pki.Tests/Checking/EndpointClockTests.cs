@@ -4,10 +4,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.TestKit;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Checking;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;

@@ -1,10 +1,11 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Platform;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Text;
 using Etcd.TestKit;

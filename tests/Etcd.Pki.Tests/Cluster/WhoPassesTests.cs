@@ -1,7 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
 using Microsoft.Extensions.Time.Testing;

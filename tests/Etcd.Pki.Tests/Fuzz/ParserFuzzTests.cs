@@ -1,11 +1,13 @@
 using System.Text;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Remote;
 using Etcd.Pki.Requests;

@@ -1,7 +1,7 @@
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 using Etcd.TestKit;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Tests.Keys;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
 
 namespace Etcd.Pki.Tests.Names;
 

@@ -1,4 +1,4 @@
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
 using Etcd.Pki.Requests;
 
 namespace Etcd.Pki.Tests.Names;

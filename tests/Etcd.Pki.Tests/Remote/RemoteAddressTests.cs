@@ -1,4 +1,4 @@
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Remote;
 
 namespace Etcd.Pki.Tests.Remote;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Etcd.Pki.Errors;
+using Etcd.Certificates.Errors;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Tests.Text;

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.TestKit.Fakes;

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Keys;
 using Etcd.Cryptography;
-using Etcd.Cryptography.Certificates;
 using Etcd.TestKit;
 using Etcd.Tls.Material;
 using Etcd.Tls.OpenSsl;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Microsoft.AspNetCore.Builder;

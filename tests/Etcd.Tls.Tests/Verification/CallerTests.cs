@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Logging;
 using Etcd.Tls.Material;
 using Etcd.Tls.Verification;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Tls.Tests.Verification;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using static Etcd.Tls.Tests.Verification.CertificateMaker;
 using static Etcd.Tls.Tests.Verification.PolicyExtensions;
 

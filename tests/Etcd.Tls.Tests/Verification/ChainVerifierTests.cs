@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;

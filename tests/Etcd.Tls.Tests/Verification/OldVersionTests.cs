@@ -1,8 +1,8 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
-using Etcd.Pki.Names;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Tls.Tests.Verification;
 

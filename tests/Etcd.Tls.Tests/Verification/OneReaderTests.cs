@@ -1,5 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Tls.Tests.Verification;
 

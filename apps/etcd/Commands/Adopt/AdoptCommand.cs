@@ -1,6 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.App.Commands.Service;
 using Etcd.App.Commands.Setup;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Names;
 using Etcd.Cli;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
@@ -13,10 +16,7 @@ using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
-using Etcd.Pki.Names;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

@@ -1,11 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Hosting.Configuration;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Server.Boot;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
 using Etcd.Cli;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Hosting.Configuration;
-using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Server.Boot;

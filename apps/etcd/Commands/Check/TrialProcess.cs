@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Text;
+using Etcd.Certificates.Files;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Restarting;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

@@ -1,4 +1,4 @@
-using Etcd.Cryptography.Certificates;
+using Etcd.Certificates.Names;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;

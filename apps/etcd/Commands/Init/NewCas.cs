@@ -1,10 +1,10 @@
 using Etcd.App.Commands.Setup;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Cli;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 

@@ -1,7 +1,7 @@
 using Etcd.App.Commands.Setup;
+using Etcd.Certificates.Files;
 using Etcd.Cli;
 using Etcd.Enrollment.Joining;
-using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 
 namespace Etcd.App.Commands.Join;

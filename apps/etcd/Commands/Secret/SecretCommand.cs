@@ -4,10 +4,10 @@ using System.Text.Json;
 using Etcd.App.Commands.Check;
 using Etcd.App.Commands.Service;
 using Etcd.App.Commands.Setup;
+using Etcd.Certificates.Files;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

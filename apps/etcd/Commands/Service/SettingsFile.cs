@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Certificates.Files;
 using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
-using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

@@ -1,12 +1,13 @@
 using System.Net.Security;
 using Etcd.App.Commands.Service;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Keys;
+using Etcd.Certificates.Verifying;
 using Etcd.Client;
-using Etcd.Cryptography.Certificates;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.App.Commands.Setup;

@@ -1,4 +1,7 @@
 using Etcd.App.Commands.Service;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
+using Etcd.Certificates.Reading;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
@@ -9,9 +12,6 @@ using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Managed;
 
 namespace Etcd.App.Commands.Setup;

@@ -1,5 +1,6 @@
 using Etcd.App.Commands.Secret;
 using Etcd.App.Commands.Service;
+using Etcd.Certificates.Files;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Joining;
@@ -8,7 +9,6 @@ using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
-using Etcd.Pki.Files;
 using Etcd.Settings;
 using Google.Protobuf;
 

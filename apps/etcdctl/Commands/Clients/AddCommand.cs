@@ -1,10 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Files;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Cryptography;
 using Etcd.Foundation;
-using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Protocol.Auth;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Certificates.Errors;
+using Etcd.Certificates.Keys;
 using Etcd.Foundation;
-using Etcd.Pki.Errors;
-using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;

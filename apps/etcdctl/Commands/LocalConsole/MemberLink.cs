@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Etcd.Certificates.Verifying;
 using Etcd.Cli;
 using Etcd.Client.Connections;
-using Etcd.Cryptography.Certificates;
 using Etcd.Grpc;
 using Etcd.Networking;
 using Etcd.Networking.Dialling;

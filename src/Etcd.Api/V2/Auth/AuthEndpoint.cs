@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Etcd.GoText;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -134,7 +135,7 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Callers callers, AuthDocumen
     private void WriteRoles(IBufferWriter<byte> output)
     {
         output.Write("{\"roles\":"u8);
-        IEnumerable<string> names = documents.RoleNames().Append(V2Role.RootName).Order(GoText.GoStringComparer.Instance);
+        IEnumerable<string> names = documents.RoleNames().Append(V2Role.RootName).Order(GoStringComparer.Instance);
         AuthJson.WriteAll(output, [.. names.Select(documents.FindRole).OfType<V2Role>()], AuthJson.WriteRole);
         output.Write("}\n"u8);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Certificates.Names;
 using Etcd.Doctor.Facts;
 using Etcd.Pki.Checking;
 using Etcd.Protocol.Security;

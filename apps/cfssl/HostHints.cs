@@ -1,5 +1,5 @@
 using Etcd.Certificates.Names;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Cfssl;
 

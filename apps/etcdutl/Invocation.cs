@@ -2,8 +2,8 @@ using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Offline;
 using Etcd.Restoring;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl;
 

@@ -1,7 +1,7 @@
 using Etcd.Cli;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl;
 

@@ -1,5 +1,5 @@
 using Etcd.Foundation.Files;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Etcd.Foundation.Files;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Proxy;
 

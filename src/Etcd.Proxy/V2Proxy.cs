@@ -1,7 +1,7 @@
 using System.Buffers;
+using Etcd.Foundation.GoText;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
-using Etcd.GoText;
 using Etcd.Http;
 using Etcd.Proxy.Forwarding;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,5 @@
 using System.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Foundation.Tests;
 

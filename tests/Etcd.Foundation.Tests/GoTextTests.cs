@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Foundation.Tests;
 

@@ -1,6 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.TestKit;
 using Etcd.TestKit.Processes;
 

@@ -1,7 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
 using Etcd.Protocol.Raft;
+using Etcd.Restoring.Offline;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 

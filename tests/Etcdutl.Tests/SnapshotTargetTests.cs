@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Cli;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.TestKit;
 
 namespace Etcdutl.Tests;

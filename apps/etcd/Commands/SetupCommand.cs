@@ -10,7 +10,7 @@ using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Foundation.Platform;
 using Etcd.Hosting;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Pki.Text;
 using Google.Protobuf;
 

@@ -1,5 +1,5 @@
 using Etcd.Cli;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Archive;
 

@@ -1,6 +1,6 @@
 using Etcd.Cli;
-using Etcd.Offline;
-using Etcd.Offline.Backup;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Backup;
 
 namespace Etcdutl.Commands;
 

@@ -3,7 +3,7 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Foundation.Logging;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Commands;
 

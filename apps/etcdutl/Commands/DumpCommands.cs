@@ -3,7 +3,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Foundation;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Backend;
 using Etcdutl.Dumps;
 using Etcdutl.Pages;

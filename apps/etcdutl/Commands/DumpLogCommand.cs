@@ -1,8 +1,8 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
-using Etcd.Offline;
 using Etcd.Protocol.Raft;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 using Etcd.Wal.Records;

@@ -1,7 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Cli;
-using Etcd.Offline;
 using Etcd.Protocol.Errors;
+using Etcd.Restoring.Offline;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Membership;
 
 namespace Etcdutl.Commands;

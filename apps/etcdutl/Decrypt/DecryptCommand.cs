@@ -3,7 +3,7 @@ using Etcd.Cli;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.V2;
 using Etcdutl.Archive;
 

@@ -2,7 +2,7 @@ using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;

@@ -1,5 +1,5 @@
 using Etcd.Cli.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;

@@ -1,6 +1,6 @@
 using System.Text;
 using Etcd.Cli.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Wire;
 using Google.Protobuf.Reflection;
 

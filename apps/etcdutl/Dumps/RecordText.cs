@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Etcd.Cli.Text;
 using Etcd.Foundation;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Leases;

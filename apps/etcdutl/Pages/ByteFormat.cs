@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Cli.Text;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Pages;
 

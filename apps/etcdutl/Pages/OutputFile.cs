@@ -1,7 +1,7 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Pages;
 

@@ -1,6 +1,6 @@
 using Etcd.Bolt.Format;
 using Etcd.Foundation;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Pages;
 

@@ -1,5 +1,5 @@
 using Etcd.Bolt.Format;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcdutl.Pages;
 

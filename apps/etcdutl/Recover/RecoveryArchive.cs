@@ -1,10 +1,10 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Cli;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.Settings;
 using Etcdutl.Restore;
 

@@ -1,9 +1,9 @@
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
 using Etcd.Restoring;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.Settings;
 using Etcdutl.Restore;
 

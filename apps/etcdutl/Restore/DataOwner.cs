@@ -1,5 +1,5 @@
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Settings;
 
 namespace Etcdutl.Restore;

@@ -1,5 +1,5 @@
 using Etcd.Foundation;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Membership;
 
 namespace Etcdutl.Restore;

@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Settings;
 
 namespace Etcdutl.Restore;

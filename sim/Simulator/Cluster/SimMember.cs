@@ -2,7 +2,7 @@ using Etcd.Certificates.Errors;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;

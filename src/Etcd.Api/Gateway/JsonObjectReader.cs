@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http.Http2.Streams;

@@ -1,4 +1,4 @@
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;

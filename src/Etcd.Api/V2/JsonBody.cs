@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Api.V2;

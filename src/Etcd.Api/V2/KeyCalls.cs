@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Foundation;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;

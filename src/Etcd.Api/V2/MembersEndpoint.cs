@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Server;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Etcd.Foundation;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Http;
 using Etcd.Server;
 using Etcd.Server.Peers;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Globalization;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Server;
 using Etcd.Store.V2;
 using Microsoft.AspNetCore.Http;

@@ -1,5 +1,5 @@
+using Etcd.Foundation.GoText;
 using Etcd.Foundation.Remedies;
-using Etcd.GoText;
 
 namespace Etcd.Certificates.Errors;
 

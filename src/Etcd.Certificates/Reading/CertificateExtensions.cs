@@ -1,7 +1,7 @@
 using System.Text;
 using Etcd.Certificates.Names;
 using Etcd.Certificates.Verifying;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Certificates.Reading;
 

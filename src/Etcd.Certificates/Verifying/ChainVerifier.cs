@@ -1,7 +1,7 @@
 using System.Globalization;
 using Etcd.Certificates.Names;
 using Etcd.Certificates.Reading;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Certificates.Verifying;
 

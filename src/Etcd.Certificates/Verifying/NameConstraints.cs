@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Certificates.Names;
 using Etcd.Certificates.Reading;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Certificates.Verifying;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Cli.Text;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcd.Kubernetes.Starting;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Networking.Dialling;
 

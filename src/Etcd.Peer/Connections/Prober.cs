@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Etcd.Foundation;
+using Etcd.Foundation.GoText;
 using Etcd.Foundation.Logging;
-using Etcd.GoText;
 using Etcd.Peer.Dialling;
 
 namespace Etcd.Peer.Connections;

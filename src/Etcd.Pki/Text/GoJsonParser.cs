@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Etcd.Certificates.Errors;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Pki.Text;
 

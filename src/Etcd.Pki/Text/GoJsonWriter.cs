@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Pki.Text;
 

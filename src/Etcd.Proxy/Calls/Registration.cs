@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using Etcd.Client;
+using Etcd.Foundation.GoText;
 using Etcd.Foundation.Logging;
-using Etcd.GoText;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
 

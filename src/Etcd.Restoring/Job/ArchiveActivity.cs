@@ -1,5 +1,5 @@
 using Etcd.Archive.Reading;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcd.Restoring.Job;
 

@@ -6,8 +6,8 @@ using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.Store.AtRest;
 
 namespace Etcd.Restoring.Job;

@@ -3,8 +3,8 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
-using Etcd.Offline;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Offline;
 using Etcd.Store.AtRest;
 
 namespace Etcd.Restoring.Job;

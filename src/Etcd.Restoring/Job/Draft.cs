@@ -1,6 +1,6 @@
 using Etcd.Archive.Recovery;
-using Etcd.Offline.Restore;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 

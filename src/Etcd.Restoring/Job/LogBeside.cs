@@ -2,8 +2,8 @@ using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Wal;
 
 namespace Etcd.Restoring.Job;

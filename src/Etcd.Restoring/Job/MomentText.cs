@@ -1,7 +1,7 @@
 using System.Globalization;
 using Etcd.Archive;
 using Etcd.Archive.Recovery;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcd.Restoring.Job;
 

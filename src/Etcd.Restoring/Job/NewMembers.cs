@@ -1,4 +1,4 @@
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.Membership;
 
 namespace Etcd.Restoring.Job;

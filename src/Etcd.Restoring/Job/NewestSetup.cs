@@ -1,7 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
-using Etcd.Offline;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Offline;
 using Google.Protobuf;
 
 namespace Etcd.Restoring.Job;

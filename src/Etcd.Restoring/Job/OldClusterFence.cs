@@ -3,7 +3,7 @@ using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Encryption;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 
 namespace Etcd.Restoring.Job;
 

@@ -1,10 +1,10 @@
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.Store.Apply;
 using Etcd.Wal;
 

@@ -8,10 +8,10 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
-using Etcd.Offline.Restore;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Raft;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.Membership;
 
 namespace Etcd.Restoring.Job;

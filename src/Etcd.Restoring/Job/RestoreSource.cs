@@ -2,9 +2,9 @@ using Etcd.Archive;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
+using Etcd.Restoring.Offline.Restore;
 
 namespace Etcd.Restoring.Job;
 

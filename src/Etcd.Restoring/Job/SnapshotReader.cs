@@ -1,9 +1,9 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
-using Etcd.Offline;
-using Etcd.Offline.Restore;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.AtRest;
 using Etcd.Store.V2;
 

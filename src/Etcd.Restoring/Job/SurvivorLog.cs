@@ -1,7 +1,7 @@
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 
 namespace Etcd.Restoring.Job;
 

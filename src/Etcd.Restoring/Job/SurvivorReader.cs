@@ -4,9 +4,9 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Recover;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 

@@ -1,4 +1,4 @@
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;

@@ -1,6 +1,6 @@
 using Etcd.Foundation;
+using Etcd.Foundation.GoText;
 using Etcd.Foundation.Logging;
-using Etcd.GoText;
 using Etcd.Networking.Dns;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;

@@ -1,6 +1,6 @@
 using System.Text;
 using Etcd.Foundation.FailPoints;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Google.Protobuf;

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Etcd.Foundation;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Store.Backend;
 
 namespace Etcd.Store.Membership;

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Store.Membership;
 

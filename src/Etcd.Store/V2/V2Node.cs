@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Etcd.Foundation;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Store.V2;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Store.V2;
 

@@ -3,8 +3,8 @@ using Crash.Hosts;
 using Etcd.Client;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline.Recover;
 using Etcd.Protocol.Rpc;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.TestKit.Disks;
 
 namespace Crash.Faults;

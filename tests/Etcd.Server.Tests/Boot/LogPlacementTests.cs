@@ -1,6 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Server.Boot;
 using Etcd.Server.Tests.Clusters;
 using Etcd.Store.Backend;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Store.V2;
 
 namespace Etcd.Store.Tests.V2;

@@ -1,7 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;

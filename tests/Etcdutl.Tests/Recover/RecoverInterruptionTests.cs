@@ -1,8 +1,8 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline.Recover;
-using Etcd.Offline.Restore;
 using Etcd.Restoring.Job;
+using Etcd.Restoring.Offline.Recover;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.Membership;
 using Etcd.TestKit.Disks;
 using Etcd.Wal;

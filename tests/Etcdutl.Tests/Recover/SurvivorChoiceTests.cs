@@ -1,5 +1,5 @@
-using Etcd.Offline;
-using Etcd.Offline.Recover;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Recover;
 using Etcd.TestKit;
 
 namespace Etcdutl.Tests.Recover;

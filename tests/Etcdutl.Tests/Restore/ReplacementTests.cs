@@ -1,6 +1,6 @@
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.TestKit;

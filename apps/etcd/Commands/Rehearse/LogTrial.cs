@@ -3,7 +3,7 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcd.Server.Boot;
 using Etcd.Store.Backend;
 using Etcd.Store.Comparing;

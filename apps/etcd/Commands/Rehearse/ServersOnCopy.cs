@@ -7,8 +7,8 @@ using System.Text.Json;
 using Etcd.Doctor.Facts;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
-using Etcd.Offline;
-using Etcd.Offline.Restore;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Restore;
 using Etcd.Store.Membership;
 
 namespace Etcd.App.Commands.Rehearse;

@@ -2,9 +2,9 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
-using Etcd.Offline;
-using Etcd.Offline.Backup;
 using Etcd.Restoring;
+using Etcd.Restoring.Offline;
+using Etcd.Restoring.Offline.Backup;
 using Etcdctl.V2.Cli;
 
 namespace Etcdctl.V2.Commands;

@@ -1,7 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcdutl.Pages;
 
 namespace Etcdutl.Commands.Bbolt;
@@ -187,7 +187,7 @@ internal static class BboltCommands
             else
                 keys++;
         }
-        output.Write($"{indent}{{\n{indent}    \"name\": {Etcd.GoText.GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
+        output.Write($"{indent}{{\n{indent}    \"name\": {Etcd.Foundation.GoText.GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
         for (int i = 0; i < inside.Count; i++)
         {
             output.Write(i == 0 ? $",\n{indent}    \"buckets\": [\n" : ",\n");

@@ -3,7 +3,7 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Foundation;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcdutl.Pages;
 
 namespace Etcdutl.Commands.Bbolt;

@@ -2,7 +2,7 @@ using Etcd.Bolt;
 using Etcd.Bolt.Format;
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Offline;
+using Etcd.Restoring.Offline;
 using Etcdutl.Pages;
 
 namespace Etcdutl.Commands.Bbolt;

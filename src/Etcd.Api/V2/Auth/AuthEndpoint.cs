@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
 

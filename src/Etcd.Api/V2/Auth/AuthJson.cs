@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Api.V2.Auth;
 

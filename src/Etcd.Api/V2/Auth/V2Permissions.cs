@@ -1,4 +1,4 @@
-using Etcd.GoText;
+using Etcd.Foundation.GoText;
 
 namespace Etcd.Api.V2.Auth;
 

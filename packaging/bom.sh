@@ -52,7 +52,7 @@ components() {
   for source in "$@"; do
     if [ ! -e "$source" ]; then echo "bom: $source is missing; ./dev package makes it" >&2; return 1; fi
     if [ -d "$source" ]; then libraries "$source"; elif [[ $source == *.deps.json ]]; then published "$source"; else restored "$source"; fi
-    case $source in apps/etcd/* | src/Etcd.Hosting/* | */etcd.deps.json) console_page ;; esac
+    case $source in apps/etcd/* | src/hosting/Etcd.Hosting/* | */etcd.deps.json) console_page ;; esac
   done
 }
 

@@ -342,7 +342,7 @@ describe_packages() {
   add_bills '*-multiarch.oci.tar' "$work"/*/image/tree "${projects[@]}"
   for spec in "$packaging"/nuget/*.nuspec; do
     spec=$(basename "$spec" .nuspec)
-    add_bills "$spec.[0-9]*.nupkg" "src/$spec/obj/packages/project.assets.json"
+    add_bills "$spec.[0-9]*.nupkg" src/*/"$spec"/obj/packages/project.assets.json
   done
   for name in "${programs[@]}"; do add_bills "Etcd.Tools.$name.[0-9]*.nupkg" "apps/$name/obj/packages/project.assets.json"; done
 }

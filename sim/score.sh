@@ -25,7 +25,7 @@ score_round() {
   echo "$found of $all found"
 }
 
-touches_raft() { grep -q '^+++ b/src/Etcd.Raft/' "$1"; }
+touches_raft() { grep -q '^+++ b/src/storage/Etcd.Raft/' "$1"; }
 
 # build_checkers FOLDER [PATCH]
 build_checkers() {

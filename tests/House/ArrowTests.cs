@@ -32,9 +32,11 @@ public sealed partial class ArrowTests
             .Where(static folder => folder.HasElements && folder.Attribute("Name")!.Value.StartsWith("/src/", StringComparison.Ordinal)))
         {
             string[] projects = [.. layer.Elements().Select(static one => Path.GetFileNameWithoutExtension(one.Attribute("Path")!.Value))];
+            string name = layer.Attribute("Name")!.Value.Split('/')[2];
+            Assert.All(projects, project => Assert.True(Directory.Exists(Repository.Combine($"src/{name}/{project}")), project));
             usable.UnionWith(projects);
             Assert.Empty(projects.SelectMany(project => references[project]).Except(usable));
-            Assert.Matches($"│ {string.Join("  ", projects.Select(static name => name["Etcd.".Length..]))} +│", page);
+            Assert.Matches($"│ {name} +│ {string.Join("  ", projects.Select(static project => project["Etcd.".Length..]))} +│", page);
         }
         Assert.Empty(references.Keys.Except(usable));
     }
@@ -55,8 +57,8 @@ public sealed partial class ArrowTests
     public void Hosting_TheMembersFiles_DoNotUseTheProxies() =>
         Assert.Equal(
             ["Configuration/ProxySettings.cs", "ServerStart.cs"],
-            Repository.Sources("src/Etcd.Hosting").Where(static path => ProxyNamespace().IsMatch(File.ReadAllText(path)))
-                .Select(static path => Repository.WithSlashes(Path.GetRelativePath(Repository.Combine("src/Etcd.Hosting"), path)))
+            Repository.Sources("src/hosting/Etcd.Hosting").Where(static path => ProxyNamespace().IsMatch(File.ReadAllText(path)))
+                .Select(static path => Repository.WithSlashes(Path.GetRelativePath(Repository.Combine("src/hosting/Etcd.Hosting"), path)))
                 .Where(static path => !ProxyNamespace().IsMatch($"Etcd.Hosting.{path}")).Order(StringComparer.Ordinal));
 
     private static HashSet<string> Reachable(SortedDictionary<string, string[]> rooms, string start)

@@ -8,7 +8,7 @@ public sealed partial class FailPointTests
     [Fact]
     public void Names_InTheTable_AreThoseInTheSources()
     {
-        string table = Repository.Sources("src/Etcd.Foundation").Single(static path => path.EndsWith("FailPointNames.cs", StringComparison.Ordinal));
+        string table = Repository.Sources("src/base/Etcd.Foundation").Single(static path => path.EndsWith("FailPointNames.cs", StringComparison.Ordinal));
         IEnumerable<string> listed = Name().Matches(File.ReadAllText(table)).Select(static match => match.Groups["name"].Value);
         IEnumerable<string> called = Repository.Sources("src")
             .SelectMany(static path => Call().Matches(File.ReadAllText(path)))

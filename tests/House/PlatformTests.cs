@@ -5,21 +5,21 @@ namespace House;
 /// <summary>The product meets the operating system in one folder (docs/adr/0093-one-seam-for-the-system.md).</summary>
 public sealed class PlatformTests
 {
-    private const string Seam = "src/Etcd.Foundation/Platform/";
+    private const string Seam = "src/base/Etcd.Foundation/Platform/";
     private const string Import = @"\[(Library|Dll)Import\b";
 
     /// <summary>They bind OpenSSL, a PKCS#11 module or SQLite, and ask first whether that library is there.</summary>
     private static readonly string[] s_bindings =
     [
         "apps/cfssl/Store/SystemSqlite.cs",
-        "src/Etcd.Cryptography/Aes256Gcm.cs",
-        "src/Etcd.Certificates/Keys/TlsContexts.cs",
-        "src/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
-        "src/Etcd.Cryptography/OpenSslKey.cs",
-        "src/Etcd.Cryptography/OpenSslLibrary.cs",
-        "src/Etcd.Cryptography/Tokens/Cryptoki.cs",
-        "src/Etcd.Tls/OpenSsl/LibProvider.cs",
-        "src/Etcd.Tls/OpenSsl/LibSsl.cs",
+        "src/base/Etcd.Cryptography/Aes256Gcm.cs",
+        "src/base/Etcd.Certificates/Keys/TlsContexts.cs",
+        "src/base/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
+        "src/base/Etcd.Cryptography/OpenSslKey.cs",
+        "src/base/Etcd.Cryptography/OpenSslLibrary.cs",
+        "src/base/Etcd.Cryptography/Tokens/Cryptoki.cs",
+        "src/transport/Etcd.Tls/OpenSsl/LibProvider.cs",
+        "src/transport/Etcd.Tls/OpenSsl/LibSsl.cs",
     ];
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class PlatformTests
 
     [Fact]
     public void TheSystemsName_OutsideTheSeam_IsAskedOnlyForItsCryptography() => Assert.Equal(
-        ["src/Etcd.Cryptography/SystemCryptography.cs"], Sources(@"\bOperatingSystem\.Is|\bIsOSPlatform\b").Where(IsOutside));
+        ["src/base/Etcd.Cryptography/SystemCryptography.cs"], Sources(@"\bOperatingSystem\.Is|\bIsOSPlatform\b").Where(IsOutside));
 
     /// <summary>Any other way to start a program searches the working directory.</summary>
     [Fact]

@@ -13,23 +13,23 @@ public sealed class ReaderTests
     {
         ["the kernel or the system's administrator keeps the file"] =
         [
-            "apps/etcd/Program.cs", "src/Etcd.Api/Health/ConditionMetrics.cs", "src/Etcd.Api/Http/MemoryReport.cs",
-            "src/Etcd.Client/Connections/EndpointAddress.cs", "src/Etcd.Foundation/Diagnostics/", "src/Etcd.Foundation/Metrics/",
-            "src/Etcd.Foundation/Platform/", "src/Etcd.Hosting/Configuration/DefaultHost.cs", "src/Etcd.Kubernetes/Api/ApiConnection.cs",
-            "src/Etcd.Networking/Dns/DnsClient.cs", "src/Etcd.Settings/CredentialTool.cs", "src/Etcd.Settings/UnitFiles.cs",
+            "apps/etcd/Program.cs", "src/services/Etcd.Api/Health/ConditionMetrics.cs", "src/services/Etcd.Api/Http/MemoryReport.cs",
+            "src/transport/Etcd.Client/Connections/EndpointAddress.cs", "src/base/Etcd.Foundation/Diagnostics/", "src/base/Etcd.Foundation/Metrics/",
+            "src/base/Etcd.Foundation/Platform/", "src/hosting/Etcd.Hosting/Configuration/DefaultHost.cs", "src/member/Etcd.Kubernetes/Api/ApiConnection.cs",
+            "src/base/Etcd.Networking/Dns/DnsClient.cs", "src/base/Etcd.Settings/CredentialTool.cs", "src/base/Etcd.Settings/UnitFiles.cs",
         ],
         ["one of our programs has written it, under a name that no user chooses"] =
         [
             "apps/etcd/Bitnami/MembershipFiles.cs", "apps/etcd/Commands/Rehearse/ServersOnCopy.cs", "apps/etcd/Commands/Secret/",
             "apps/etcd/Commands/Check/ServiceVerdict.cs", "apps/etcd/Commands/Check/TrialProcess.cs",
             "apps/etcdutl/Restore/RestoredMember.cs",
-            "src/Etcd.Enrollment/Sealing/RootKeyLink.cs", "src/Etcd.Hosting/Restarting/UnitStamps.cs",
+            "src/member/Etcd.Enrollment/Sealing/RootKeyLink.cs", "src/hosting/Etcd.Hosting/Restarting/UnitStamps.cs",
         ],
         ["it is in memory already"] =
         [
-            "apps/etcdctl/Pki/DepotCommands.cs", "src/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/Etcd.Foundation/Files/TextFile.cs",
+            "apps/etcdctl/Pki/DepotCommands.cs", "src/storage/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/base/Etcd.Foundation/Files/TextFile.cs",
         ],
-        ["only the build for tests has it"] = ["src/Etcd.Foundation/FailPoints/Control/"],
+        ["only the build for tests has it"] = ["src/base/Etcd.Foundation/FailPoints/Control/"],
     };
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ReaderTests
         Matching(Unbounded), static path => !Exempt().Any(each => path.StartsWith(each, StringComparison.Ordinal)));
 
     [Fact]
-    public void Yaml_HasOneReader() => Assert.Equal(["src/Etcd.Settings/YamlItem.cs"], Matching(@"new Parser\(|YamlStream|Deserializer"));
+    public void Yaml_HasOneReader() => Assert.Equal(["src/base/Etcd.Settings/YamlItem.cs"], Matching(@"new Parser\(|YamlStream|Deserializer"));
 
     /// <summary>The framework also reads the names in a certificate of version 1, which our verifier has not checked.</summary>
     [Fact]

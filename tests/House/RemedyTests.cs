@@ -5,10 +5,10 @@ namespace House;
 /// <summary>One renderer words the advice for systemd, so that a pod, a container or a desktop does not get it by accident.</summary>
 public sealed partial class RemedyTests
 {
-    private const string Renderer = "src/Etcd.Foundation/Remedies/SystemdService.cs";
+    private const string Renderer = "src/base/Etcd.Foundation/Remedies/SystemdService.cs";
 
     /// <summary>This shell script runs systemctl itself.</summary>
-    private const string Script = "src/Etcd.Pki/Cluster/MachineScript.cs";
+    private const string Script = "src/base/Etcd.Pki/Cluster/MachineScript.cs";
 
     [Fact]
     public void SystemdsPrograms_InAdvice_AreNamedOnlyByTheRenderer() =>
@@ -24,8 +24,8 @@ public sealed partial class RemedyTests
     [Fact]
     public void Exceptions_WithAFix_InheritIt() => Assert.Equal(
         [
-            "src/Etcd.Foundation/Remedies/FixableException.cs",
-            "src/Etcd.Grpc/Status/RpcException.cs",
+            "src/base/Etcd.Foundation/Remedies/FixableException.cs",
+            "src/transport/Etcd.Grpc/Status/RpcException.cs",
         ],
         Sources(static line => OwnFix().IsMatch(line)).Where(static path => path.EndsWith("Exception.cs", StringComparison.Ordinal)));
 

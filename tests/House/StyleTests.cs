@@ -23,14 +23,14 @@ public sealed partial class StyleTests
 
     /// <summary>Where the same input must give the same output on every member and in every replay.</summary>
     [Theory]
-    [InlineData("src/Etcd.Raft")]
-    [InlineData("src/Etcd.Store/Mvcc")]
-    [InlineData("src/Etcd.Store/Lease")]
-    [InlineData("src/Etcd.Store/Auth")]
-    [InlineData("src/Etcd.Store/Membership")]
-    [InlineData("src/Etcd.Store/V2")]
-    [InlineData("src/Etcd.Store/Alarms")]
-    [InlineData("src/Etcd.Store/Apply")]
+    [InlineData("src/storage/Etcd.Raft")]
+    [InlineData("src/storage/Etcd.Store/Mvcc")]
+    [InlineData("src/storage/Etcd.Store/Lease")]
+    [InlineData("src/storage/Etcd.Store/Auth")]
+    [InlineData("src/storage/Etcd.Store/Membership")]
+    [InlineData("src/storage/Etcd.Store/V2")]
+    [InlineData("src/storage/Etcd.Store/Alarms")]
+    [InlineData("src/storage/Etcd.Store/Apply")]
     public void DeterministicRooms_Sources_KnowNoClockThreadOrChance(string room) =>
         Assert.Empty(Repository.Sources(room).SelectMany(static path =>
             Impurity().Matches(WithoutComments(File.ReadAllText(path))).Select(match => $"{Relative(path)}: {match.Value}")));

@@ -33,10 +33,10 @@ public sealed partial class TextTests
         ("apps/etcdctl/V2/Commands/MemberCommands.cs", "ETCD_NAME=", "Go's output"),
         ("apps/etcdctl/Commands/MemberCommands.cs", "={quote(", "Go's output, or SettingsValue as an argument"),
         ("apps/etcd/Commands/Check/TrialUnit.cs", "ExecStart=", "the unit's own words, and words from SettingsValue"),
-        ("src/Etcd.Foundation/Remedies/SystemdService.cs", "ReadWritePaths={argument}", "advice, with paths that the caller has quoted"),
-        ("src/Etcd.Foundation/Remedies/SystemdService.cs", "+ ReadLog", "a constant"),
-        ("src/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
-        ("src/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),
+        ("src/base/Etcd.Foundation/Remedies/SystemdService.cs", "ReadWritePaths={argument}", "advice, with paths that the caller has quoted"),
+        ("src/base/Etcd.Foundation/Remedies/SystemdService.cs", "+ ReadLog", "a constant"),
+        ("src/base/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
+        ("src/base/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),
         ("apps/etcd/Commands/Service/PackagedService.cs", "add EnvironmentFile=", "a sentence"),
     ];
 
@@ -50,7 +50,7 @@ public sealed partial class TextTests
     public void Quote_IsCalledOnlyByTheBuilder() => Assert.All(
         Find(static root => root.DescendantNodes().Where(static node =>
             node is MemberAccessExpressionSyntax or UsingDirectiveSyntax && OwnQuoting().IsMatch(node.ToString()))),
-        static place => Assert.StartsWith("src/Etcd.Foundation/ShellLine.cs:", place, StringComparison.Ordinal));
+        static place => Assert.StartsWith("src/base/Etcd.Foundation/ShellLine.cs:", place, StringComparison.Ordinal));
 
     [Theory]
     [InlineData("""$"run: etcdctl user delete {name}" """, true)]

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { defineConfig } from 'vite';
 
-// The program has only the compressed files in it (src/Etcd.Console/Etcd.Console.csproj).
+// The program has only the compressed files in it (src/services/Etcd.Console/Etcd.Console.csproj).
 const compress = {
   name: 'compress',
   closeBundle() {

@@ -2,7 +2,7 @@
 import { data } from './api';
 import type { Finding } from './cluster';
 
-/** src/Etcd.Doctor/Reading/RootMetrics.cs writes it. */
+/** src/services/Etcd.Doctor/Reading/RootMetrics.cs writes it. */
 export interface Cause {
   summary: string;
   cause: string;

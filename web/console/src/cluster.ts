@@ -1,4 +1,4 @@
-/** The cluster as the member sees it once a second; src/Etcd.Console/Live/Snapshot.cs writes it. */
+/** The cluster as the member sees it once a second; src/services/Etcd.Console/Live/Snapshot.cs writes it. */
 import { type Events, useEvents } from './events';
 import { isRelayed } from './relay';
 

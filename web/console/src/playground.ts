@@ -1,4 +1,4 @@
-/** A run of five members in the server's memory; src/Etcd.Console/Learn plays it. The server keeps nothing: a run is its moves. */
+/** A run of five members in the server's memory; src/services/Etcd.Console/Learn plays it. The server keeps nothing: a run is its moves. */
 import { useEffect, useState } from 'preact/hooks';
 import { data } from './api';
 import type { Message, Node } from './parts/Ring';

@@ -5,7 +5,7 @@ import { Problem } from '../parts/Problem';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 
-/** src/Etcd.Doctor/Reading/RootMetrics.cs writes it. */
+/** src/services/Etcd.Doctor/Reading/RootMetrics.cs writes it. */
 interface Report {
   certificates: { name: string; key: string; address: string; not_after: string }[];
   gaps: { member: string; reason: string }[];

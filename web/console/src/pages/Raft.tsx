@@ -3,7 +3,7 @@ import { useEvents } from '../events';
 import { type Line, Ring } from '../parts/Ring';
 import { Link, href } from '../router';
 
-/** src/Etcd.Console/Live/RaftLook.cs writes it. */
+/** src/services/Etcd.Console/Live/RaftLook.cs writes it. */
 interface Member {
   id: string;
   name: string;

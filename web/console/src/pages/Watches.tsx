@@ -4,7 +4,7 @@ import { KeyRange } from '../parts/KeyRange';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 
-/** src/Etcd.Console/Live/WatchList.cs writes it. */
+/** src/services/Etcd.Console/Live/WatchList.cs writes it. */
 interface WatchList {
   /** False: only those of this user. */
   all: boolean;

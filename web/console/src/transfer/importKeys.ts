@@ -4,7 +4,7 @@ import { fromText, show, size, toBase64 } from '../bytes';
 import type { RawKeyValue } from '../keys';
 import type { FileKey } from './keyFile';
 
-/** src/Etcd.Console/WebConsole.cs writes it. */
+/** src/services/Etcd.Console/WebConsole.cs writes it. */
 interface Limits {
   txnOps: number;
   requestBytes: number;

@@ -93,7 +93,7 @@ check_commit() {
   esac
 }
 
-# use_earlier_release VERSION: sets the variables with which tests/Year and the trial helm_3 begin at the release before that one.
+# use_earlier_release VERSION: sets the variables with which tests/Manual/RoutineOperations and the trial helm_3 begin at the release before that one.
 use_earlier_release() {
   local earlier tarballs
   earlier=$(awk -v this="$1" '/^## [0-9]/ && $2 != this { print $2; exit }' CHANGELOG.md)

@@ -82,7 +82,7 @@ ensure_windows_runtime() {
 }
 
 ensure_node_client() {
-  local folder=tests/Consumers/node
+  local folder=tests/Compatibility/Consumers/node
   if [ -d $folder/node_modules ] || [ -n "${ETCD_NO_INSTALL:-}" ]; then return; fi
   ensure_packages npm:npm
   if ! command -v npm >/dev/null; then return; fi

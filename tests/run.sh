@@ -56,7 +56,7 @@ run_tests() {
 }
 
 # projects_named WORD: Store means Etcd.Store.Tests, and not Etcd.Archive.Stores.Tests as well.
-projects_named() { if [ -d "tests/Etcd.$1.Tests" ]; then echo "Etcd.$1.Tests"; else test_projects | grep -iF -- "$1"; fi; }
+projects_named() { if [ -d "tests/Libraries/Etcd.$1.Tests" ]; then echo "Etcd.$1.Tests"; else test_projects | grep -iF -- "$1"; fi; }
 
 # select_tests WORD …: a line "PROJECT [FILTER]" for each project, class or test that a word means.
 select_tests() {
@@ -73,11 +73,11 @@ select_tests() {
     if [ -z "$files" ]; then say "no test project, class or test is called $word"; return 2; fi
     # A nested class is called Outer+Inner.
     if [ "$class" != '*' ]; then class="($class)|($class+*)|(*+$class)"; fi
-    cut -d/ -f2 <<<"$files" | sort -u | while read -r project; do echo "$project /*/*/$class/$test"; done
+    cut -d/ -f3 <<<"$files" | sort -u | while read -r project; do echo "$project /*/*/$class/$test"; done
   done
 }
 
-find_in_tests() { grep -rlE --include='*.cs' --exclude-dir={obj,bin,'TestKit*'} "$1" tests/*/; }
+find_in_tests() { grep -rlE --include='*.cs' --exclude-dir={obj,bin,'TestKit*'} "$1" tests/*/*/; }
 
 # run_chosen PROJECT TIER [ARGUMENT …]: runs the project's test program on the chosen tests of a tier, through the command in `wrapper`.
 run_chosen() {
@@ -90,7 +90,7 @@ run_chosen() {
   while read -r project filter; do
     if [ "$project" = "$1" ]; then filters+=(-filter "${filter:-/*/*/*/*}$trait"); fi
   done <<<"$selected"
-  ${wrapper[@]+"${wrapper[@]}"} "tests/$1/bin/Release/net11.0/$1" -noLogo -noColor "${filters[@]}" "${@:3}" </dev/null
+  ${wrapper[@]+"${wrapper[@]}"} "$(folder_of "$1")/bin/Release/net11.0/$1" -noLogo -noColor "${filters[@]}" "${@:3}" </dev/null
 }
 
 has_chosen_system_tests() {
@@ -104,7 +104,7 @@ build_projects() {
   local folder project list='' status=0
   say "building the tests"
   folder=$(mktemp -d)
-  for project in "$@"; do list+="\"tests/$project/$project.csproj\","; done
+  for project in "$@"; do list+="\"$(folder_of "$project")/$project.csproj\","; done
   printf '{"solution": {"path": "%s", "projects": [%s]}}' "$PWD/Etcd.slnx" "${list%,}" >"$folder/tests.slnf"
   dotnet build "$folder/tests.slnf" -c Release -p:RunAnalyzers=false --nologo -v quiet || status=$?
   rm -r "$folder"

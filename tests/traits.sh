@@ -1,15 +1,19 @@
 # shellcheck shell=bash
 # Reads what test projects declare about themselves; part of ./dev. It reads the sources, because installing and building depend on it.
 
-test_projects() { local file; for file in tests/*/*.csproj; do case $file in */TestKit*) ;; *) basename "$file" .csproj ;; esac; done; }
+test_projects() { local file; for file in tests/*/*/*.csproj; do case $file in tests/Kits/*) ;; *) basename "$file" .csproj ;; esac; done; }
+
+# folder_of PROJECT
+folder_of() { local file; for file in tests/*/"$1/$1.csproj"; do echo "${file%/*}"; done; }
 
 # trait_of PROJECT NAME: the values of a trait of the whole project.
 trait_of() {
-  if [ -e "tests/$1/Traits.cs" ]; then sed -n "s/^\[assembly: Trait(\"$2\", \"\(.*\)\")\].*/\1/p" "tests/$1/Traits.cs"; fi
+  local file; file=$(folder_of "$1")/Traits.cs
+  if [ -e "$file" ]; then sed -n "s/^\[assembly: Trait(\"$2\", \"\(.*\)\")\].*/\1/p" "$file"; fi
 }
 
-has_local_tests() { ! grep -qsF '[assembly: SystemTest]' "tests/$1/Traits.cs"; }
-has_system_tests() { grep -rqE --include='*.cs' --exclude-dir={obj,bin} '^ *\[.*\bSystemTest\b' "tests/$1"; }
+has_local_tests() { ! grep -qsF '[assembly: SystemTest]' "$(folder_of "$1")/Traits.cs"; }
+has_system_tests() { grep -rqE --include='*.cs' --exclude-dir={obj,bin} '^ *\[.*\bSystemTest\b' "$(folder_of "$1")"; }
 
 # projects_of_tier local|system|long
 projects_of_tier() {
@@ -20,4 +24,4 @@ projects_of_tier() {
 }
 
 # programs_of PROJECT: which of etcd, etcdctl and etcdutl its project file refers to.
-programs_of() { sed -n 's|.*"\.\./\.\./apps/\(etcd[a-z]*\)/.*|\1|p' "tests/$1/$1.csproj"; }
+programs_of() { sed -n 's|.*\.\./apps/\(etcd[a-z]*\)/.*|\1|p' "$(folder_of "$1")/$1.csproj"; }

@@ -10,7 +10,7 @@ namespace Etcd.Simulation.Requests;
 
 /// <summary>Draws requests on keys in all their forms, valid or not. They write only below <c>x/</c>, which sorts after the keys of the
 /// other clients.</summary>
-/// <remarks>tests/Differential compiles this folder too, and sends the same requests to Go's etcd.</remarks>
+/// <remarks>tests/Compatibility/ApiResponses compiles this folder too, and sends the same requests to Go's etcd.</remarks>
 /// <param name="seed">Generators with the same seed share their keys.</param>
 internal sealed class RandomRequests(ulong seed, Func<KnownState> state, SimRandom chance)
 {

@@ -1,4 +1,4 @@
-// Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Etcd.Console.Tests starts it.
+// Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Libraries/Etcd.Console.Tests starts it.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import {

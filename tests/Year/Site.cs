@@ -1,8 +1,0 @@
-using Etcd.TestKit;
-using Etcd.TestKit.Processes;
-
-namespace Year;
-
-/// <summary>All that the operator looks after.</summary>
-/// <param name="EncryptionKey">The value of <c>--encryption-key</c>.</param>
-internal sealed record Site(Shell Shell, Cluster Cluster, KubeApiServer Api, RealS3 Minio, RealVault Vault, string EncryptionKey);

@@ -1,12 +1,13 @@
 using System.Text.RegularExpressions;
 using Etcd.Foundation;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Settings;
 
 /// <summary>A line of a unit or of an environment file that does not reach the service. Its value is never shown, because it may be
 /// a secret.</summary>
 /// <param name="Name">The variable, flag or YAML key that it seems to set; empty if there is none.</param>
-public sealed partial record SkippedLine(string Path, string Name, string Problem, string Fix)
+public sealed partial record SkippedLine(string Path, string Name, string Message, string Fix) : Problem(Message, Fix)
 {
     /// <summary>Whether saving the file as plain UTF-8 would make it count.</summary>
     public bool IsOfEncoding { get; private init; }

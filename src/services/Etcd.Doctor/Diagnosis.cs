@@ -30,8 +30,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     public string Headline => Findings.Count switch
     {
         0 => LacksComparison ? "incomplete: no problem was found, but the members' data could not be compared" : Praise,
-        1 => Findings[0].What,
-        _ => $"{Findings[0].What} (and {Findings.Count - 1} more)",
+        1 => Findings[0].Message,
+        _ => $"{Findings[0].Message} (and {Findings.Count - 1} more)",
     };
 
     /// <summary>Runs all checks.</summary>
@@ -76,7 +76,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             json.WriteStartObject();
             json.WriteString("check", finding.Check);
             json.WriteString("severity", finding.Severity == Severity.Error ? "error" : "warning");
-            json.WriteString("what", finding.What);
+            json.WriteString("what", finding.Message);
             if (finding.Member.Length > 0)
                 json.WriteString("member", finding.Member);
             if (finding.Since is { } since)
@@ -97,7 +97,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) => finding with
     {
-        What = $"{finding.What} (the cluster needs a leader first)",
+        What = $"{finding.Message} (the cluster needs a leader first)",
         Command = quorum.Command,
         Action = quorum.Action,
         Machines = quorum.Machines,

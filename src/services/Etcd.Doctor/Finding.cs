@@ -5,8 +5,8 @@ namespace Etcd.Doctor;
 
 /// <summary>One thing that is wrong with a cluster, and how to put it right.</summary>
 /// <param name="Check">Which check found it, in one word: <c>quorum</c>, <c>disk</c>, …</param>
-/// <param name="What">One sentence without a full stop.</param>
-public sealed record Finding(string Check, Severity Severity, string What)
+/// <param name="Message">One sentence without a full stop.</param>
+public sealed record Finding(string Check, Severity Severity, string Message) : Problem(Message, Fix: "")
 {
     /// <summary>Name of the member it is about; empty if it is about the cluster.</summary>
     public string Member { get; init; } = "";
@@ -18,11 +18,8 @@ public sealed record Finding(string Check, Severity Severity, string What)
     public bool MayPass { get; init; }
 
     /// <summary>A command for a POSIX shell that fixes it, or that names the cause where no single command can. Empty if
-    /// only <see cref="Fix"/> can say it.</summary>
+    /// only <see cref="Problem.Fix"/> can say it.</summary>
     public string Command { get; init; } = "";
-
-    /// <summary>What to do, in the member's own words; empty if the command says it all.</summary>
-    public string Fix { get; init; } = "";
 
     /// <summary>What to do on <see cref="Machines"/>. A check sets either this or a <see cref="Command"/> that runs anywhere.</summary>
     internal MachineAction? Action { get; init; }

@@ -31,7 +31,7 @@ public sealed class AdviceTests
     {
         ClusterFacts facts = Holding((1, 0), (40, 30), (1, 0)) with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] };
         Finding finding = facts.OnlyFinding();
-        Assert.Contains("(m1: revision 1, 0 keys; m2: revision 40, 30 keys; m3: revision 1, 0 keys)", finding.What, StringComparison.Ordinal);
+        Assert.Contains("(m1: revision 1, 0 keys; m2: revision 40, 30 keys; m3: revision 1, 0 keys)", finding.Message, StringComparison.Ordinal);
         Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 snapshot save member-2.db --allow-stale", finding.Command);
     }
 
@@ -71,7 +71,7 @@ public sealed class AdviceTests
 
         Finding finding = facts.OnlyFinding();
 
-        Assert.Contains("(m1: revision 5, 4 keys, hash 8; m2: revision 5, 4 keys, hash 7;", finding.What, StringComparison.Ordinal);
+        Assert.Contains("(m1: revision 5, 4 keys, hash 8; m2: revision 5, 4 keys, hash 7;", finding.Message, StringComparison.Ordinal);
         Assert.EndsWith("snapshot save member-2.db --allow-stale", finding.Command, StringComparison.Ordinal);
     }
 
@@ -96,7 +96,7 @@ public sealed class AdviceTests
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }, new MemberFacts { Endpoint = "", Id = 2 }] };
         IReadOnlyList<Finding> findings = Diagnosis.Of(facts, ["etcdctl"]).Findings;
-        Assert.Contains("--force-new-cluster", findings[0].What, StringComparison.Ordinal);
+        Assert.Contains("--force-new-cluster", findings[0].Message, StringComparison.Ordinal);
         Assert.Contains("force-new-cluster: true", findings[0].Fix, StringComparison.Ordinal);
         Assert.All(findings, static finding => Assert.Contains("ETCD_FORCE_NEW_CLUSTER", finding.Command, StringComparison.Ordinal));
     }
@@ -106,7 +106,7 @@ public sealed class AdviceTests
     {
         MemberFacts waiting = Clusters.Member(1) with { LeaderId = 0, Metrics = MetricSamples.Parse("etcd_server_readiness 0") };
         Finding finding = (Clusters.Healthy with { Members = [waiting], Refusal = "there is no connection available" }).OnlyFinding();
-        Assert.Contains("has had its cluster's data yet", finding.What, StringComparison.Ordinal);
+        Assert.Contains("has had its cluster's data yet", finding.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -20,7 +20,7 @@ public sealed class ArchiveTests
         const string Lag = "etcd_health_problem_info{check=\"archive-writing\",level=\"warning\",summary=\"has an archive that lags\"} 1\n";
         string others = $"{Reports}{Newest} {othersNewest}\n";
         Finding finding = Archiving(others, $"{Reports}{Lag}{Newest} 100\netcd_archive_lag_seconds 72\n", others).OnlyFinding();
-        Assert.Equal(expected, finding.What);
+        Assert.Equal(expected, finding.Message);
     }
 
     [Fact]
@@ -29,21 +29,21 @@ public sealed class ArchiveTests
         ClusterFacts facts = Archiving(Reports, Reports, null);
         MemberFacts other = Clusters.Member(3) with { Metrics = MetricSamples.Parse(Reports) };
         Finding finding = (facts with { Members = [.. facts.Members.Take(2), other] }).OnlyFinding();
-        Assert.StartsWith("--archive-url is not set on member m3", finding.What, StringComparison.Ordinal);
+        Assert.StartsWith("--archive-url is not set on member m3", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Archive_OneMemberSeesAnotherFolder_NamesIt()
     {
         Finding finding = Archiving([.. "xxy".Select(static id => $"etcd_archive_timeline_info{{id=\"{id}\"}} 1\n")]).OnlyFinding();
-        Assert.StartsWith("member m3 and members m1, m2 see different archives", finding.What, StringComparison.Ordinal);
+        Assert.StartsWith("member m3 and members m1, m2 see different archives", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Archive_OneMemberHasAnotherRetention_NamesIt()
     {
         Finding finding = Archiving([.. "991".Select(static time => $"etcd_archive_retention_seconds {time}\n")]).OnlyFinding();
-        Assert.StartsWith("member m3 and members m1, m2 differ in --archive-retention", finding.What, StringComparison.Ordinal);
+        Assert.StartsWith("member m3 and members m1, m2 differ in --archive-retention", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ArchiveTests
         ClusterFacts facts = Archiving("", "", null);
         MemberFacts other = Clusters.Member(3) with { Metrics = MetricSamples.Parse("etcd_archive_info{url_hash=\"b\"} 1\n") };
         Finding finding = (facts with { Members = [.. facts.Members.Take(2), other] }).OnlyFinding();
-        Assert.StartsWith("member m3 and members m1, m2 differ in --archive-url", finding.What, StringComparison.Ordinal);
+        Assert.StartsWith("member m3 and members m1, m2 differ in --archive-url", finding.Message, StringComparison.Ordinal);
     }
 
     /// <param name="metrics">For each member; null if it does not archive.</param>

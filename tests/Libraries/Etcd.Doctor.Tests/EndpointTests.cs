@@ -29,7 +29,7 @@ public sealed class EndpointTests
         Finding finding = Alone(Clusters.Member(2)).OnlyFinding();
         Assert.Equal(
             (Severity.Error, "endpoint http://10.0.0.2:2379 is not a client URL of this cluster: it responds as member 2"),
-            (finding.Severity, finding.What));
+            (finding.Severity, finding.Message));
         Assert.Equal("etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.2:2379 endpoint status --write-out=table", finding.Command);
     }
 
@@ -86,7 +86,7 @@ public sealed class EndpointTests
     [Fact]
     public void Learner_ThatHasNotStarted_HasNoVote() => Assert.StartsWith(
         "member 2 was added as a learner",
-        Clusters.With(static _ => new MemberFacts { Endpoint = "", Id = 2, IsLearner = true }).OnlyFinding().What,
+        Clusters.With(static _ => new MemberFacts { Endpoint = "", Id = 2, IsLearner = true }).OnlyFinding().Message,
         StringComparison.Ordinal);
 
     [Theory]

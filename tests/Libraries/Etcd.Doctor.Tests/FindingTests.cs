@@ -25,7 +25,7 @@ public sealed class FindingTests
         Finding found = (Clusters.Healthy with { Members = LocalUrls.Explain([here, there, Clusters.Member(3)]) }).OnlyFinding();
 
         Assert.Equal(severity, found.Severity);
-        Assert.Matches(text, found.What);
+        Assert.Matches(text, found.Message);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class FindingTests
     {
         MemberFacts[] two =
             [.. Clusters.Healthy.Members.Take(2).Select(static one => one with { PeerUrls = [$"http://{one.Machine}:2380"] })];
-        Assert.Matches("two voters", (Clusters.Healthy with { Members = two }).OnlyFinding().What);
+        Assert.Matches("two voters", (Clusters.Healthy with { Members = two }).OnlyFinding().Message);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class FindingTests
     {
         Finding finding = Clusters.With(Clusters.Dead).OnlyFinding();
         Assert.Equal(("members", Severity.Error, "10.0.0.2", Start), (finding.Check, finding.Severity, finding.Machine, finding.Command));
-        Assert.Equal("member m2 does not answer at http://10.0.0.2:2379: connection refused", finding.What);
+        Assert.Equal("member m2 does not answer at http://10.0.0.2:2379: connection refused", finding.Message);
     }
 
     [Theory]
@@ -99,12 +99,12 @@ public sealed class FindingTests
         MetricSamples metrics = MetricSamples.Parse($"etcd_server_readiness {readiness}");
         Finding finding = Clusters.With(member => member with { Metrics = metrics }).OnlyFinding();
         Assert.Equal(Severity.Error, finding.Severity);
-        Assert.Equal("member m2 has not become ready since its start, and rejects most calls", finding.What);
+        Assert.Equal("member m2 has not become ready since its start, and rejects most calls", finding.Message);
     }
 
     [Fact]
     public void Members_OneIsCutOff_IsNotHealthy() =>
-        Assert.StartsWith("member m2 does not follow the leader m1", Clusters.With(member => member with { LeaderId = 0 }).OnlyFinding().What, StringComparison.Ordinal);
+        Assert.StartsWith("member m2 does not follow the leader m1", Clusters.With(member => member with { LeaderId = 0 }).OnlyFinding().Message, StringComparison.Ordinal);
 
     [Fact]
     public void Members_OneClaimsToLeadFarAhead_TheOthersAreNotBlamed() =>
@@ -119,7 +119,7 @@ public sealed class FindingTests
 
     [Fact]
     public void Members_OneIsFarBehind_SaysByHowMuch() =>
-        Assert.Contains("is 8000 entries behind", Clusters.With(member => member with { AppliedIndex = 1000 }).OnlyFinding().What, StringComparison.Ordinal);
+        Assert.Contains("is 8000 entries behind", Clusters.With(member => member with { AppliedIndex = 1000 }).OnlyFinding().Message, StringComparison.Ordinal);
 
     [Fact]
     public void Quorum_TwoOfThreeAreDown_ComesFirst()
@@ -139,26 +139,26 @@ public sealed class FindingTests
 
     [Fact]
     public void Quorum_AllAnswerWithoutALeader_PointsAtPeerUrls() =>
-        Assert.StartsWith("no leader: ", (Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(static member => member with { LeaderId = 0 })] }).OnlyFinding().What, StringComparison.Ordinal);
+        Assert.StartsWith("no leader: ", (Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(static member => member with { LeaderId = 0 })] }).OnlyFinding().Message, StringComparison.Ordinal);
 
     [Fact]
     public void Versions_OneIsOlder_SaysThatTheUpgradeIsNotFinished()
     {
         Finding finding = Clusters.With(static member => member with { Version = "3.5.16" }).OnlyFinding();
-        Assert.Equal("member m2 runs etcd 3.5.16, others 3.7.1: the upgrade is not finished", finding.What);
+        Assert.Equal("member m2 runs etcd 3.5.16, others 3.7.1: the upgrade is not finished", finding.Message);
     }
 
     [Theory]
     [InlineData(90, "the clock of member m2 is 90 s fast")]
     [InlineData(-90, "the clock of member m2 is 89 s slow")]
     public void Clocks_OneIsWrong_SaysHowMuch(int seconds, string what) =>
-        Assert.Equal(what, Clusters.With(member => member with { ClockAhead = TimeSpan.FromSeconds(seconds) }).OnlyFinding().What);
+        Assert.Equal(what, Clusters.With(member => member with { ClockAhead = TimeSpan.FromSeconds(seconds) }).OnlyFinding().Message);
 
     [Fact]
     public void Clocks_AllMembersAgree_TheWrongOneIsHere()
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(static member => member with { ClockAhead = TimeSpan.FromMinutes(1) })] };
-        Assert.Equal("the clock of this machine is 60 s slow", facts.OnlyFinding().What);
+        Assert.Equal("the clock of this machine is 60 s slow", facts.OnlyFinding().Message);
     }
 
     [Fact]
@@ -171,12 +171,12 @@ public sealed class FindingTests
             etcd_disk_wal_fsync_duration_seconds_count 1000
             """).OnlyFinding();
         Assert.Equal(("disk", Severity.Warning), (finding.Check, finding.Severity));
-        Assert.Contains("takes 243 ms", finding.What, StringComparison.Ordinal);
+        Assert.Contains("takes 243 ms", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Disk_Full_IsAnError() =>
-        Assert.Equal("the disk of member m2 is full: it refuses writes until there is room", Clusters.WithMetrics("etcd_disk_backend_out_of_space 1").OnlyFinding().What);
+        Assert.Equal("the disk of member m2 is full: it refuses writes until there is room", Clusters.WithMetrics("etcd_disk_backend_out_of_space 1").OnlyFinding().Message);
 
     [Fact]
     public void Quota_NearlyFull_CompactsAndDefragments()
@@ -188,7 +188,7 @@ public sealed class FindingTests
             Metrics = MetricSamples.Parse("etcd_debugging_mvcc_current_revision 500\netcd_debugging_mvcc_compact_revision 20"),
         });
         Finding finding = facts.OnlyFinding();
-        Assert.Equal("the database of member m2 fills 92 % of its quota (1.9 GiB of 2.0 GiB); when it is full, writes are refused", finding.What);
+        Assert.Equal("the database of member m2 fills 92 % of its quota (1.9 GiB of 2.0 GiB); when it is full, writes are refused", finding.Message);
         Assert.StartsWith("etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379 --command-timeout=10m compaction --physical 500 && etcdctl --endpoints=http://10.0.0.1:2379 --command-timeout=10m defrag && ", finding.Command, StringComparison.Ordinal);
     }
 
@@ -196,7 +196,7 @@ public sealed class FindingTests
     public void Quota_OurMember_CountsTheSpaceInUse()
     {
         ClusterFacts facts = Clusters.With(static member => member with { QuotaBytes = 45 << 20, Metrics = MetricSamples.Parse("etcd_disk_backend_near_quota 1") });
-        Assert.Contains("88 % of its quota (40 MiB of 45 MiB)", facts.OnlyFinding().What, StringComparison.Ordinal);
+        Assert.Contains("88 % of its quota (40 MiB of 45 MiB)", facts.OnlyFinding().Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class FindingTests
         var certificate = new CertificateFacts("client own", "m2.example", Clusters.Now.AddDays(days));
         Finding finding = Clusters.With(member => member with { Certificate = certificate }).OnlyFinding();
         Assert.Equal(severity, finding.Severity);
-        Assert.EndsWith(when, finding.What, StringComparison.Ordinal);
+        Assert.EndsWith(when, finding.Message, StringComparison.Ordinal);
         Assert.Equal(days < 0 ? certificate.NotAfter : null, finding.Since);
     }
 
@@ -244,7 +244,7 @@ public sealed class FindingTests
     {
         long end = Clusters.Now.AddDays(3).ToUnixTimeSeconds();
         Finding finding = Clusters.WithMetrics($$"""etcd_tls_certificate_not_after_seconds{side="peer",kind="ca",subject="CN=a \"b\", O=c",serial="1"} {{end}}""").OnlyFinding();
-        Assert.Contains("""the certificate "CN=a "b", O=c" (peer ca)""", finding.What, StringComparison.Ordinal);
+        Assert.Contains("""the certificate "CN=a "b", O=c" (peer ca)""", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]

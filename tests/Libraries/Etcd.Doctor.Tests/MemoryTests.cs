@@ -20,7 +20,7 @@ public sealed class MemoryTests
         Assert.Equal(
             "member m2 uses 83 % of its memory for keys, leases and users (80 MiB of 96 MiB); at 100 % it rejects writes. "
                 + "It has 1000000 keys: delete keys and compact, or raise its memory from 256 MiB to 512 MiB",
-            finding.What);
+            finding.Message);
     }
 
     [Theory]
@@ -30,12 +30,12 @@ public sealed class MemoryTests
     {
         Finding finding = Holding(mebibytes).OnlyFinding();
         Assert.Equal(Severity.Error, finding.Severity);
-        Assert.EndsWith($"from 256 MiB to {needed}", finding.What, StringComparison.Ordinal);
+        Assert.EndsWith($"from 256 MiB to {needed}", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void State_BesideManyClients_NamesThem() => Assert.Contains(
-        "watches take another 60 MiB", Holding(stateMebibytes: 80, sessionMebibytes: 60).OnlyFinding().What, StringComparison.Ordinal);
+        "watches take another 60 MiB", Holding(stateMebibytes: 80, sessionMebibytes: 60).OnlyFinding().Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData(0, true)]

@@ -18,7 +18,7 @@ public sealed class ReportedProblemTests
     {
         Finding finding = Clusters.WithMetrics(Problem("toy-part", "restore", level)).OnlyFinding();
         Assert.Equal(
-            ("toy", severity, "member m2 is broken", "10.0.0.2"), (finding.Check, finding.Severity, finding.What, finding.Machine));
+            ("toy", severity, "member m2 is broken", "10.0.0.2"), (finding.Check, finding.Severity, finding.Message, finding.Machine));
     }
 
     [Fact]
@@ -28,14 +28,14 @@ public sealed class ReportedProblemTests
             + "etcd_health_problem_detail_info{check=\"toy\",summary=\"is broken\",cause=\"it fell\",fix=\"glue it\"} 1\n").OnlyFinding();
         Assert.Equal(
             ("each of the members m1, m2, m3 is broken: it fell", "glue it", "etcdctl --endpoints=http://10.0.0.1:2379 toy status"),
-            (finding.What, finding.Fix, finding.Command));
+            (finding.Message, finding.Fix, finding.Command));
     }
 
     [Theory]
     [InlineData(3, "member m2 is broken")]
     [InlineData(20, "the disk of member m2 has not responded for 20 s")]
     public void StalledDisk_IsOneFinding(int seconds, string what) => Assert.Equal(
-        what, Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().What);
+        what, Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().Message);
 
     [Theory]
     [InlineData(0, true)]
@@ -68,14 +68,14 @@ public sealed class ReportedProblemTests
     public void OnlyALearnerResponds_SaysThatTheQuorumIsUnknown()
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Healthy.Members[1] with { IsLearner = true }], Refusal = "no" };
-        Assert.Contains(Diagnosis.Of(facts, []).Findings, static each => each.What.StartsWith("only a learner", StringComparison.Ordinal));
+        Assert.Contains(Diagnosis.Of(facts, []).Findings, static each => each.Message.StartsWith("only a learner", StringComparison.Ordinal));
     }
 
     [Fact]
     public void SlowPart_ForAReaderThatIsNotRoot_StillHasItsFigure() => Assert.Equal(
         "member m2 is broken: a delay of 250 ms",
         Clusters.WithMetrics(Problem("link", "service", "warning") + "etcd_health_problem_delay_seconds{summary=\"is broken\"} 0.25\n")
-            .OnlyFinding().What);
+            .OnlyFinding().Message);
 
     [Theory]
     [InlineData("0.9", null, "cpu")]
@@ -141,7 +141,7 @@ public sealed class ReportedProblemTests
         string fenced = Problem("archive-fence", "clients", "error") + "etcd_health_check{check=\"archive-fence\"} 2\n";
         facts = facts with { Members = [facts.Members[0] with { Metrics = MetricSamples.Parse(fenced) }, .. facts.Members.Skip(1)] };
         IEnumerable<Finding> found =
-            Diagnosis.Of(facts, []).Findings.Where(static each => each.What.Contains("ignores the fence", StringComparison.Ordinal));
+            Diagnosis.Of(facts, []).Findings.Where(static each => each.Message.Contains("ignores the fence", StringComparison.Ordinal));
         Assert.Equal(["m2", "m3"], found.Select(static each => each.Member));
     }
 

@@ -35,7 +35,7 @@ public sealed class V2StoresTests
         Finding finding = Assert.Single(Diagnosis.Of(facts, []).Findings, static one => one.Check == "data");
 
         Assert.Equal(odd, finding.Member);
-        Assert.Contains("(m1: index 12, hash 1; m2: index ", finding.What, StringComparison.Ordinal);
+        Assert.Contains("(m1: index 12, hash 1; m2: index ", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class V2StoresTests
 
         Finding finding = Assert.Single(Diagnosis.Of(facts, []).Findings, static one => one.Check == "data");
 
-        Assert.Equal(warns, finding.What.Contains("A snapshot has no v2 keys", StringComparison.Ordinal));
+        Assert.Equal(warns, finding.Message.Contains("A snapshot has no v2 keys", StringComparison.Ordinal));
     }
 
     private static ClusterFacts With(params string[] looks) =>

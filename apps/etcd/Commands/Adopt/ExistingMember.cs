@@ -48,8 +48,8 @@ internal sealed class ExistingMember
         {
             // Saving the file would give the member a setting that it has never had.
             if (line.IsOfEncoding && line.Path == _file?.Path)
-                throw new BootException(line.Problem, $"check that the member should have that value, and {line.Fix}");
-            run.Note($"warning: {line.Problem}");
+                throw new BootException(line.Message, $"check that the member should have that value, and {line.Fix}");
+            run.Note($"warning: {line.Message}");
         }
     }
 

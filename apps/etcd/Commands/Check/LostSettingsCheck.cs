@@ -19,7 +19,7 @@ internal static class LostSettingsCheck
     public static CheckReport AddFindings(CheckReport report, ServerLaunch service, ServerOptions? options)
     {
         ILookup<bool, SkippedLine> skipped = FindSkipped(service).ToLookup(IsSetting);
-        return report.WithProblems(Explain(skipped[true])).WithWarnings(skipped[false].Select(static line => line.Problem))
+        return report.WithProblems(Explain(skipped[true])).WithWarnings(skipped[false].Select(static line => line.Message))
             .WithProblems(FindClosedPaths(service, options).DistinctBy(static each => each.Name).Select(Explain))
             .WithWarnings(FindReadableSecrets(service));
     }
@@ -35,7 +35,7 @@ internal static class LostSettingsCheck
     /// <summary>One problem for the lines of a file that have the same fix.</summary>
     public static IEnumerable<BootException> Explain(IEnumerable<SkippedLine> lines) =>
         lines.GroupBy(static line => (line.Path, line.Fix)).Select(static same => new BootException(
-            $"{same.First().Problem}; the service would lack {string.Join(", ", same.Select(static line => line.Name))}", same.Key.Fix));
+            $"{same.First().Message}; the service would lack {string.Join(", ", same.Select(static line => line.Name))}", same.Key.Fix));
 
     /// <returns>Null if it has none, or an invalid one, which the trial reports.</returns>
     public static string? FindConfigFile(ServerLaunch service)

@@ -77,7 +77,7 @@ internal sealed class Rehearsal(RunningMember member, CommandRun run, ProgressLi
             Outcome outcome = difference.Id == MoveReport.AlarmId ? Outcome.Failed
                 : difference.NeedsAction ? Outcome.Warning : Outcome.Note;
             if (difference.Id != "legacy-clients" || !member.Sets("auth-legacy-clients"))
-                _report.Add("cluster", outcome, difference.What, difference.Fix);
+                _report.Add("cluster", outcome, difference.Message, difference.Fix);
         }
         if (doctor.WhyAlarmsAreUnknown is { } cause)
             _report.Add("cluster", Outcome.Incomplete, $"cannot list the alarms: {cause}", "repeat this when the cluster has a quorum");

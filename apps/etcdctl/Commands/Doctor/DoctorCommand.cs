@@ -142,7 +142,7 @@ internal static class DoctorCommand
                 : "";
             string where = finding.Machine.Length > 0 ? $"on {finding.Machine}: " : "";
             string severity = finding.Severity == Severity.Error ? "error" : "warning";
-            text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{TerminalText.Printable(finding.What)}{since}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{TerminalText.Printable(finding.Message)}{since}\n");
             if (finding.Fix.Length > 0)
                 text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {TerminalText.Printable(finding.Fix)}\n");
             if (finding.Command.Length > 0)

@@ -13,7 +13,7 @@ internal static class MoveText
         foreach (MoveDifference difference in report.Differences)
         {
             string where = difference.Members.Count < members ? $" (on {string.Join(", ", difference.Members)})" : "";
-            lines.Add((difference.NeedsAction ? "act first" : "differs", difference.What + where));
+            lines.Add((difference.NeedsAction ? "act first" : "differs", difference.Message + where));
             if (difference.Fix.Length > 0)
                 lines.Add(("", $"fix: {difference.Fix}"));
         }

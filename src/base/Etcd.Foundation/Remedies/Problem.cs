@@ -6,5 +6,5 @@ namespace Etcd.Foundation.Remedies;
 /// <param name="Fix">What to do about it, in one line; empty if the message says it all.</param>
 public record Problem(string Message, string Fix)
 {
-    public sealed override string ToString() => Fix.Length == 0 ? Message : $"{Message}; {Fix}";
+    public override string ToString() => Fix.Length == 0 ? Message : $"{Message}; {Fix}";
 }

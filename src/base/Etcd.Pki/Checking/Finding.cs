@@ -1,14 +1,15 @@
 using Etcd.Cli.Text;
 using Etcd.Foundation.Health;
+using Etcd.Foundation.Remedies;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
 
 /// <summary>One thing that a check has to say.</summary>
 /// <param name="Subject">The file or the endpoint.</param>
-/// <param name="Text">The fact and its consequence, in plain words.</param>
+/// <param name="Message">The fact and its consequence, in plain words.</param>
 /// <param name="Fix">The command or step that fixes it; empty if there is nothing to fix.</param>
-public sealed record Finding(Severity Level, string Subject, string Text, string Fix = "")
+public sealed record Finding(Severity Level, string Subject, string Message, string Fix = "") : Problem(Message, Fix)
 {
     private string LevelName => Level switch
     {
@@ -28,7 +29,7 @@ public sealed record Finding(Severity Level, string Subject, string Text, string
             json.BeginObject()
                 .Member("level", finding.LevelName)
                 .Member("subject", finding.Subject)
-                .Member("text", finding.Text)
+                .Member("text", finding.Message)
                 .MemberIfAny("cure", finding.Fix)
                 .EndObject();
         }
@@ -37,6 +38,6 @@ public sealed record Finding(Severity Level, string Subject, string Text, string
 
     /// <summary>For people: one line, and a second one with the fix.</summary>
     public override string ToString() =>
-        TerminalText.Printable($"{LevelName,-8}{Subject}: {Text}") + "\n"
+        TerminalText.Printable($"{LevelName,-8}{Subject}: {Message}") + "\n"
         + (Fix.Length > 0 ? $"        fix: {TerminalText.Printable(Fix)}\n" : "");
 }

@@ -73,7 +73,7 @@ public sealed class PkiCheck(TimeProvider clock, PkiCheck.UserQuestion? findUser
             findings.Add(DescribeStrayKey(catalog, fixes, file, certificates));
         foreach (LeafFile leaf in catalog.Leaves.Where(leaf => catalog.Keys.Count > 0 && !catalog.Keys.Any(key => Fits(key.Key, leaf.Certificate))))
         {
-            bool isToldAlready = findings.Any(finding => finding.Text.Contains(leaf.Path, StringComparison.Ordinal));
+            bool isToldAlready = findings.Any(finding => finding.Message.Contains(leaf.Path, StringComparison.Ordinal));
             if (!isToldAlready && !catalog.SealedKeys.Contains(Fixes.KeyPathOf(leaf.Path)))
                 findings.Add(new Finding(Severity.Warning, leaf.Path, "came without its key, so the pair was not checked", $"name {Fixes.KeyPathOf(leaf.Path)} too"));
         }

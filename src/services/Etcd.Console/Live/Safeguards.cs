@@ -37,7 +37,7 @@ internal static class Safeguards
         Safeguard Judge(string name, Func<Verdict> look, params string[] checks)
         {
             if (findings.Where(finding => checks.Contains(finding.Check)).MaxBy(static finding => finding.Severity) is { } worst)
-                return new(name, worst.Severity == Severity.Error ? SafeguardState.Error : SafeguardState.Warning, worst.What);
+                return new(name, worst.Severity == Severity.Error ? SafeguardState.Error : SafeguardState.Warning, worst.Message);
             if (seen.Length == 0)
                 return new(name, SafeguardState.Unknown, "no member reports on it");
             (SafeguardState state, string text) = look();

@@ -15,7 +15,7 @@ internal static class DataCheck
         if (alarms.Length == 0 && Differ(facts))
             return [Undecided(facts, commands)];
         return alarms.Select(alarm => OfAlarm(alarm, alarms, facts, commands))
-            .Select(static finding => finding with { Check = "alarms", What = $"alarm CORRUPT: {finding.What}" });
+            .Select(static finding => finding with { Check = "alarms", Message = $"alarm CORRUPT: {finding.Message}" });
     }
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes

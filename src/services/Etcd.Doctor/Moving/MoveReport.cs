@@ -75,7 +75,7 @@ public sealed record MoveReport(
         {
             json.WriteString("id", difference.Id);
             json.WriteBoolean("needsAction", difference.NeedsAction);
-            json.WriteString("what", difference.What);
+            json.WriteString("what", difference.Message);
             json.WriteString("fix", difference.Fix);
             json.WriteStrings("members", difference.Members);
         });

@@ -44,7 +44,7 @@ public sealed class EndpointClockTests : IDisposable
         if (warning is null)
             Assert.Null(found);
         else
-            Assert.True(found is not null && found.Text.Contains(warning, StringComparison.Ordinal) && found.Fix.Contains("timedatectl", StringComparison.Ordinal), string.Concat(findings));
+            Assert.True(found is not null && found.Message.Contains(warning, StringComparison.Ordinal) && found.Fix.Contains("timedatectl", StringComparison.Ordinal), string.Concat(findings));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class EndpointClockTests : IDisposable
     {
         _clock.Advance(TimeSpan.FromHours(43790)); // The leaf, issued now, outlives its CA.
         Task<IReadOnlyList<Finding>> check = CheckAsync(["127.0.0.1"], ["server auth"], _clock.GetUtcNow(), beforeCheck: () => _clock.Advance(TimeSpan.FromDays(1)));
-        Assert.Contains(await check, static finding => finding.Level == Severity.Error && finding.Text.Contains("from a CA that is itself expired", StringComparison.Ordinal));
+        Assert.Contains(await check, static finding => finding.Level == Severity.Error && finding.Message.Contains("from a CA that is itself expired", StringComparison.Ordinal));
     }
 
     private async Task<IReadOnlyList<Finding>> CheckAsync(string[] hosts, string[] usages, DateTimeOffset date, Action? beforeCheck = null)

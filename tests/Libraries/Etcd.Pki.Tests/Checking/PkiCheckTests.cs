@@ -73,7 +73,7 @@ public sealed class PkiCheckTests : IDisposable
         Issue("server", ["10.0.0.1"], "server auth");
         Finding finding = Assert.Single(await CheckAsync(), static finding => finding.Level != Severity.Ok);
         Assert.Equal(Severity.Warning, finding.Level);
-        Assert.Contains("gateway", finding.Text, StringComparison.Ordinal);
+        Assert.Contains("gateway", finding.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class PkiCheckTests : IDisposable
     {
         Issue("client", [], "client auth");
         _clock.Advance(TimeSpan.FromDays(350));
-        Assert.Contains(await CheckAsync(), static finding => finding is { Level: Severity.Warning } && finding.Text.Contains("expires on", StringComparison.Ordinal));
+        Assert.Contains(await CheckAsync(), static finding => finding is { Level: Severity.Warning } && finding.Message.Contains("expires on", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -245,7 +245,7 @@ public sealed class PkiCheckTests : IDisposable
     {
         string all = string.Concat(findings);
         Finding? finding = findings.FirstOrDefault(finding => finding.Level == Severity.Error
-            && finding.Subject.EndsWith(file, StringComparison.Ordinal) && finding.Text.Contains(text, StringComparison.Ordinal));
+            && finding.Subject.EndsWith(file, StringComparison.Ordinal) && finding.Message.Contains(text, StringComparison.Ordinal));
         Assert.True(finding is not null, $"no error of {file} says \"{text}\":\n{all}");
         Assert.Contains(fix, finding.Fix, StringComparison.Ordinal);
     }

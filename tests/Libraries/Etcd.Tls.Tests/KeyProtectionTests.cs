@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using System.Text;
 using Etcd.Certificates.Keys;
 using Etcd.Cryptography.EncryptedKeys;
 using Etcd.TestKit;
@@ -45,12 +46,12 @@ public sealed class KeyProtectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Password)]
-    [InlineData($"other\n\n{Password}\n")]
-    [InlineData($"{Password}\r\n")]
-    public void FileOfAnEditor_OpensAKeyBehindItsCertificate(string text)
+    [InlineData(Password, "utf-8")]
+    [InlineData($"other\n\n{Password}\n", "utf-8")]
+    [InlineData($"{Password}\r\n", "utf-16")]
+    public void FileOfAnEditor_OpensAKeyBehindItsCertificate(string text, string encoding)
     {
-        File.WriteAllText(PasswordFile, text);
+        File.WriteAllText(PasswordFile, text, Encoding.GetEncoding(encoding));
         TestPair pair = _pki.Issue();
         string plain = File.ReadAllText(pair.Key);
 

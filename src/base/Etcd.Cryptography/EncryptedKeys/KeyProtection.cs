@@ -75,9 +75,8 @@ public sealed record KeyProtection(string PasswordPath, string Setting = "--" + 
                 .FirstOrDefault(static key => key is not null);
         }
         return plain ?? throw new CryptographicException(
-            $"is encrypted, and no line of {PasswordPath} opens it: add its password as a line, where spaces count too, and so does a "
-            + "byte-order mark. A pipe or a credential of systemd changes only with a restart. If the password is right, the key is "
-            + "damaged or has an outdated cipher; "
+            $"is encrypted, and no line of {PasswordPath} opens it: add its password as a line, where spaces count too. A pipe or a "
+            + "credential of systemd changes only with a restart. If the password is right, the key is damaged or has an outdated cipher; "
             + (SystemCryptography.Current.UsesOpenSsl ? "" : "a key that is encrypted with scrypt opens only on Linux; ")
             + ShellLine.Of($"test it with: openssl pkey -noout -in {keyPath}"));
     }

@@ -41,10 +41,16 @@ internal static class PasswordFile
         }
     }
 
-    /// <summary>The bytes of each line, as OpenSSL reads them. It keeps a carriage return on Unix, and drops it on Windows.</summary>
-    public static IEnumerable<byte[]> PasswordsIn(byte[] content) => Encoding.Latin1.GetString(content).Split('\n')
-        .SelectMany(static line => (string[])[line.TrimEnd('\r'), line]).Distinct().OrderBy(static line => line.Length == 0)
-        .Select(Encoding.Latin1.GetBytes);
+    /// <summary>The bytes of each line, as OpenSSL reads them: it keeps a carriage return on Unix, and drops it on Windows. A file with
+    /// a byte-order mark also has the lines that its editor shows.</summary>
+    public static IEnumerable<byte[]> PasswordsIn(byte[] content)
+    {
+        bool isMarked = content is [0xEF or 0xFE or 0xFF, ..];
+        byte[][] readings = isMarked ? [Encoding.UTF8.GetBytes(TextFile.DecodeLeniently(content)), content] : [content];
+        return readings.SelectMany(static bytes => Encoding.Latin1.GetString(bytes).Split('\n'))
+            .SelectMany(static line => (string[])[line.TrimEnd('\r'), line]).Distinct().OrderBy(static line => line.Length == 0)
+            .Select(Encoding.Latin1.GetBytes);
+    }
 
     private static byte[] ReadFileOrPipe(string path)
     {

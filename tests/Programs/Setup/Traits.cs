@@ -1,6 +1,7 @@
 // How ./dev test runs this project (docs/internals/tests.md#traits).
 [assembly: SystemTest]
 [assembly: Trait("Runs", "Calm")]
+[assembly: Trait("Minutes", "8")]
 [assembly: Trait("Network", "Private")]
 [assembly: Trait("Needs", "curl etcd:etcd-server ip:iproute2 openssl @etcd-3.5 golang-github-containers-common")]
 [assembly: Trait("Needs", "systemd-analyze:systemd @minio-server @openssl-1.1 @openssl-4 @openssl-fips @openssl-pq")]

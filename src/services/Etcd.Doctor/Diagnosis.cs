@@ -97,7 +97,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) => finding with
     {
-        What = $"{finding.Message} (the cluster needs a leader first)",
+        Message = $"{finding.Message} (the cluster needs a leader first)",
         Command = quorum.Command,
         Action = quorum.Action,
         Machines = quorum.Machines,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Etcd.Archive;
 using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Foundation.Health;

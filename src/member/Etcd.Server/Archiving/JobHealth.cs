@@ -1,4 +1,3 @@
-using Etcd.Archive;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Remedies;
 using Etcd.Protocol.Errors;

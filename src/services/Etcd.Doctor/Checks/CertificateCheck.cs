@@ -3,7 +3,6 @@ using Etcd.Certificates.Names;
 using Etcd.Doctor.Facts;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
-using Etcd.Pki.Checking;
 
 namespace Etcd.Doctor.Checks;
 

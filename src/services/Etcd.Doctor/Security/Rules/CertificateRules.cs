@@ -1,7 +1,6 @@
 using System.Globalization;
 using Etcd.Certificates.Names;
 using Etcd.Doctor.Facts;
-using Etcd.Pki.Checking;
 using Etcd.Protocol.Security;
 using static Etcd.Doctor.Security.Observation;
 

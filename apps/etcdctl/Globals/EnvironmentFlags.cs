@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcdctl.Cli;
 
@@ -49,7 +50,7 @@ internal static class EnvironmentFlags
         _ => flag.Value,
     };
 
-    public static string VariableOf(Flag flag) => Prefix + flag.Name.ToUpperInvariant().Replace('-', '_');
+    public static string VariableOf(Flag flag) => SettingsValue.VariableOf(flag.Name, Prefix);
 
     private static IEnumerable<Flag> Inherited(Command command)
     {

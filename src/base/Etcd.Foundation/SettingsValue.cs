@@ -3,6 +3,9 @@ namespace Etcd.Foundation;
 /// <summary>Quotes and escapes a value for a settings file. Every writer of such a file uses this class.</summary>
 public static class SettingsValue
 {
+    /// <summary>The environment variable that stands for a flag.</summary>
+    public static string VariableOf(string flag, string prefix = "ETCD_") => prefix + flag.ToUpperInvariant().Replace('-', '_');
+
     /// <summary>A YAML string on one line.</summary>
     public static string ForYaml(string value) => value.Any(NeedsYamlEscape)
         ? $"\"{string.Concat(value.Select(EscapeForYaml))}\""

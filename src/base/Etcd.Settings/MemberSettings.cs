@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+
 namespace Etcd.Settings;
 
 /// <summary>The settings that say who a member is and where its data lies, as its server would read them: a config file alone, or else
@@ -71,7 +73,7 @@ public sealed class MemberSettings
     internal static string? FindOutsideConfigFile(
         string name, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, Action<string> warn)
     {
-        string variable = "ETCD_" + name.ToUpperInvariant().Replace('-', '_');
+        string variable = SettingsValue.VariableOf(name);
         return FindFlag(arguments, name) ?? (variables.GetValueOrDefault(variable) is { Length: > 0 } given
             ? VariableValue.Clean(variable, given, isSecret: name == EncryptionKey, warn)
             : null);
@@ -96,18 +98,8 @@ public sealed class MemberSettings
         if (YamlFile.Read(path, out YamlMap? root) is { } problem)
             throw new SettingsException(problem);
         Variables = Variables.Concat(ServiceVariables.Missing(ServiceVariables.In(root), Variables.ContainsKey)).ToDictionary();
-        // As in the server: of two spellings the one in small letters counts, and so does a line that is indented too far.
-        foreach ((string key, YamlItem item) in (root?.Pairs ?? []).OrderByDescending(static pair => pair.Key.Any(char.IsAsciiLetterUpper)))
-        {
-            if (item is not YamlMap section || IsKnown(key))
-            {
-                Take(key, item);
-                continue;
-            }
-            bool isDiscovery = key.Equals("discovery-config", StringComparison.OrdinalIgnoreCase);
-            foreach ((string inner, YamlItem value) in section.Pairs)
-                Take(isDiscovery ? "discovery-" + inner : inner, value);
-        }
+        foreach (ConfigKey key in root is null ? [] : ConfigKey.Of(root, IsKnown))
+            Take(key.Flag, key.Value);
     }
 
     private static bool IsKnown(string key) => s_names.Contains(key, StringComparer.OrdinalIgnoreCase);

@@ -18,6 +18,7 @@ public sealed class MemberSettingsTests : IDisposable
     [InlineData("--name ignored --config-file FILE", "ETCD_DATA_DIR=/ignored", "name: 010\nName: other\nwal-dir:\n")]
     [InlineData("", "ETCD_CONFIG_FILE=FILE", "{\"NAME\": \"a\", \"initial-advertise-peer-urls\": [\"http://a:1\", \"http://b:1\"]}")]
     [InlineData("--config-file=FILE", "", "peer-transport-security:\n  auto-tls: true\n  data-dir: /indented\n")]
+    [InlineData("--config-file=FILE", "", "discovery-config:\n  name: indented\n")]
     [InlineData("--config-file=FILE", "", "discovery-config:\n  token: t\n  endpoints: [http://a:1]\n")]
     public void Read_Settings_EqualTheServers(string flags, string variables, string yaml)
     {

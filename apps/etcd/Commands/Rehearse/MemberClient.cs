@@ -4,6 +4,7 @@ using Etcd.Client;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Moving;
 using Etcd.Doctor.Reading;
+using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -103,7 +104,7 @@ internal sealed class MemberClient : IDisposable
 
     private static EtcdClientOptions OptionsFor(string url, RunningMember member, CommandRun run)
     {
-        string? Variable(string name) => run.Terminal.Environment.GetValueOrDefault($"ETCDCTL_{name.ToUpperInvariant().Replace('-', '_')}");
+        string? Variable(string name) => run.Terminal.Environment.GetValueOrDefault(SettingsValue.VariableOf(name, "ETCDCTL_"));
         string? Setting(string name, string ofMember = "") =>
             new[] { run.Flags.Text(name), Variable(name), member.PathOf(ofMember) }.FirstOrDefault(static text => text?.Length > 0);
 

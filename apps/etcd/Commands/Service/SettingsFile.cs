@@ -48,7 +48,7 @@ internal sealed class SettingsFile
         if (value is null ? !Values.ContainsKey(name) : Has(name, value))
             return;
         bool isVariable = ServiceVariables.Has(name);
-        (string? section, string key) = isVariable ? (ServiceVariables.Section, name) : ConfigEntry.PlaceOf(name);
+        (string? section, string key) = isVariable ? (ServiceVariables.Section, name) : ConfigKey.PlaceOf(name);
         string text = _isYaml
             ? SettingsText.WithYaml(_text, section, key, value is null ? null : ToYaml(name, value))
             : SettingsText.WithVariable(_text, isVariable ? name : FlagTable.Find(name)!.Variable, value, exports: _isForShell);

@@ -64,7 +64,7 @@ internal sealed class MemberFiles
         if (text.Contains("/ssl/peer-ca.pem", StringComparison.Ordinal))
             return text;
         int section = isYaml ? text.IndexOf("peer-transport-security:", StringComparison.Ordinal) : 0;
-        string key = isYaml ? " trusted-ca-file: " : Variable(PeerTrust) + "=";
+        string key = isYaml ? " trusted-ca-file: " : SettingsValue.VariableOf(PeerTrust) + "=";
         int start = section < 0 ? -1 : text.LastIndexOf(key, StringComparison.Ordinal);
         if (start < 0 || start < section)
             return null;
@@ -78,7 +78,7 @@ internal sealed class MemberFiles
         if (text.Contains("crl", StringComparison.OrdinalIgnoreCase))
             return changed;
         return changed.TrimEnd('\n') + "\n"
-            + (isYaml ? YamlLists(list) : $"{Variable("client-crl-file")}={list}\n{Variable("peer-crl-file")}={list}\n");
+            + (isYaml ? YamlLists(list) : $"ETCD_CLIENT_CRL_FILE={list}\nETCD_PEER_CRL_FILE={list}\n");
     }
 
     public string Script() => MachineScript.Text(_folder, _dataDirectory, Url(_member.UrlHost, _plan.PeerPort));
@@ -88,7 +88,7 @@ internal sealed class MemberFiles
     {
         var text = new StringBuilder();
         foreach ((string flag, string value) in Settings().Concat(RevocationLists()))
-            text.Append(Variable(flag)).Append('=').Append(SettingsValue.ForEnvironment(value)).Append('\n');
+            text.Append(SettingsValue.VariableOf(flag)).Append('=').Append(SettingsValue.ForEnvironment(value)).Append('\n');
         return text.ToString();
     }
 
@@ -107,8 +107,6 @@ internal sealed class MemberFiles
 
     // Compat: Go's etcd takes a revocation list from a config file only under the names of its own structure.
     private static string YamlLists(string file) => $"ClientTLSInfo:\n  CRLFile: {file}\nPeerTLSInfo:\n  CRLFile: {file}\n";
-
-    private static string Variable(string flag) => "ETCD_" + flag.ToUpperInvariant().Replace('-', '_');
 
     /// <summary>Path of a file of the member on its machine.</summary>
     private string Installed(string name) => $"{_folder}/{name}";

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 
 namespace Etcd.Doctor.Moving;
 
@@ -50,7 +51,7 @@ internal sealed class GoMember(InspectedMember seen)
     /// <summary>The advice to change a setting, in a form that Go's etcd ignores. Beside a config file, variables do not count.</summary>
     public string Set(string flag, string value) => HasFlag("config-file")
         ? $"put \"{flag}: {value}\" into the config file"
-        : $"set ETCD_{flag.ToUpperInvariant().Replace('-', '_')}={value}";
+        : $"set {SettingsValue.VariableOf(flag)}={value}";
 
     private static Version Parse(string text) => ReportedVersion.Parse(text) ?? new Version(0, 0);
 }

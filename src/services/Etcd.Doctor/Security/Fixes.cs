@@ -96,5 +96,5 @@ internal sealed record Setting(string Flag, string Value)
 
     public string YamlValue { get; init; } = Value.Length > 0 ? Value : "''";
 
-    public string Variable => "ETCD_" + Flag.ToUpperInvariant().Replace('-', '_');
+    public string Variable => SettingsValue.VariableOf(Flag);
 }

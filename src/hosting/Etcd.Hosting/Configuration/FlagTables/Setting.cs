@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 
 namespace Etcd.Hosting.Configuration.FlagTables;
@@ -43,7 +44,7 @@ internal sealed record Setting(string Name, string Section, SettingKind Kind, st
     /// <summary>For <see cref="Since"/>: no etcd in Go has the flag.</summary>
     public const string OnlyHere = "here";
 
-    public string Variable { get; } = "ETCD_" + Name.ToUpperInvariant().Replace('-', '_');
+    public string Variable { get; } = SettingsValue.VariableOf(Name);
 
     /// <summary>A value may be left out on the command line.</summary>
     public bool IsBool => Kind == SettingKind.Bool;

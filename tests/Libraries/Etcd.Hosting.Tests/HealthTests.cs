@@ -193,7 +193,7 @@ public sealed class HealthTests : IDisposable
         var facts = new ClusterFacts { AskedAt = DateTimeOffset.UtcNow, Members = [await ReadAsync(server)] };
         Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, finding => finding.Check == check);
         Assert.Equal(Severity.Error, finding.Severity);
-        Assert.Contains(expected, finding.What, StringComparison.Ordinal);
+        Assert.Contains(expected, finding.Message, StringComparison.Ordinal);
         Assert.NotEmpty(finding.Fix);
     }
 

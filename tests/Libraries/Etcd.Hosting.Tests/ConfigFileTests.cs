@@ -54,8 +54,11 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal(("c.pem", true, "ca.pem"),
             (options.ClientTls.Settings.CertFile, options.ClientTls.Settings.ClientCertAuth, options.ClientTls.Settings.TrustedCaFile));
         Assert.Equal(["a", "b"], options.ClientTls.Settings.AllowedCommonNames);
-        Assert.True(options.PeerTls is { Settings.KeyFile: "k.pem", AutoTls: true, Settings.SkipsClientSanVerification: true,
-            Settings.ClientCertAuth: false });
+        Assert.True(options.PeerTls is
+        {
+            Settings.KeyFile: "k.pem", AutoTls: true, Settings.SkipsClientSanVerification: true,
+            Settings.ClientCertAuth: false
+        });
         Assert.Equal(["x"], options.PeerTls.Settings.AllowedHostnames);
         Assert.False(options.CompactHashCheck);
         Assert.Equal("m1=http://localhost:2380", options.Member.InitialCluster);

@@ -9,8 +9,13 @@ namespace Etcd.Hosting.Tests.Discovery;
 public sealed class SrvDiscoveryTests
 {
     private readonly Dictionary<string, IReadOnlyList<SrvTarget>> _zone = new(StringComparer.Ordinal);
-    private readonly ServerOptions _options = new() { Member = { Name = "own" }, InitialAdvertisePeerUrls =
-        [new Uri("http://127.0.0.1:2382")], Discovery = { SrvDomain = "example.test" } };
+    private readonly ServerOptions _options = new()
+    {
+        Member = { Name = "own" },
+        InitialAdvertisePeerUrls =
+        [new Uri("http://127.0.0.1:2382")],
+        Discovery = { SrvDomain = "example.test" }
+    };
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -358,7 +358,8 @@ public sealed class TlsPolicy : IDisposable
         return new OpenSslHandshake(contexts, Settings);
     }
 
-    private static AuthenticationException Refused(TlsRefusal refusal, Exception? cause) => new($"{refusal.Message} ({refusal.Fix})", cause);
+    private static AuthenticationException Refused(TlsRefusal refusal, Exception? cause) =>
+        new($"{refusal.Message} ({refusal.Fix})", cause);
 
     private static string Quote(IReadOnlyList<string> names) => $"[{string.Join(' ', names.Select(static name => $"\"{name}\""))}]";
 }

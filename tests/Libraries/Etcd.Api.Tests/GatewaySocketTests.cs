@@ -7,7 +7,7 @@ using Etcd.Api.Tests.Support;
 
 namespace Etcd.Api.Tests;
 
-/// <summary>The JSON gateway over WebSockets. What a real etcd says to the same messages is compared in tests/Compatibility/Interop.</summary>
+/// <summary>The JSON gateway over WebSockets. What a real etcd says to the same messages is compared in the suite Interop.</summary>
 public sealed class GatewaySocketTests
 {
     private const byte WholeText = 0x81, Masked = 0x80;

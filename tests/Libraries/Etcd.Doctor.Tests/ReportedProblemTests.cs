@@ -35,7 +35,8 @@ public sealed class ReportedProblemTests
     [InlineData(3, "member m2 is broken")]
     [InlineData(20, "the disk of member m2 has not responded for 20 s")]
     public void StalledDisk_IsOneFinding(int seconds, string what) => Assert.Equal(
-        what, Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().Message);
+        what,
+        Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().Message);
 
     [Theory]
     [InlineData(0, true)]
@@ -68,7 +69,8 @@ public sealed class ReportedProblemTests
     public void OnlyALearnerResponds_SaysThatTheQuorumIsUnknown()
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Healthy.Members[1] with { IsLearner = true }], Refusal = "no" };
-        Assert.Contains(Diagnosis.Of(facts, []).Findings, static each => each.Message.StartsWith("only a learner", StringComparison.Ordinal));
+        Assert.Contains(
+            Diagnosis.Of(facts, []).Findings, static each => each.Message.StartsWith("only a learner", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Proxy.Tests;
 
-/// <summary>What the service asks of its store and what it refuses itself; tests/Compatibility/Interop has it work with real members.</summary>
+/// <summary>What the service asks of its store and what it refuses itself; the suite Interop has it work with real members.</summary>
 public sealed class DiscoveryServiceTests
 {
     private const string Token = "0123456789abcdef0123456789abcdef";

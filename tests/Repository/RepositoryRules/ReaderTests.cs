@@ -14,8 +14,10 @@ public sealed class ReaderTests
         ["the kernel or the system's administrator keeps the file"] =
         [
             "apps/etcd/Program.cs", "src/services/Etcd.Api/Health/ConditionMetrics.cs", "src/services/Etcd.Api/Http/MemoryReport.cs",
-            "src/transport/Etcd.Client/Connections/EndpointAddress.cs", "src/base/Etcd.Foundation/Diagnostics/", "src/base/Etcd.Foundation/Metrics/",
-            "src/base/Etcd.Foundation/Platform/", "src/hosting/Etcd.Hosting/Configuration/DefaultHost.cs", "src/member/Etcd.Kubernetes/Api/ApiConnection.cs",
+            "src/transport/Etcd.Client/Connections/EndpointAddress.cs", "src/base/Etcd.Foundation/Diagnostics/",
+            "src/base/Etcd.Foundation/Metrics/",
+            "src/base/Etcd.Foundation/Platform/", "src/hosting/Etcd.Hosting/Configuration/DefaultHost.cs",
+            "src/member/Etcd.Kubernetes/Api/ApiConnection.cs",
             "src/base/Etcd.Networking/Dns/DnsClient.cs", "src/base/Etcd.Settings/CredentialTool.cs", "src/base/Etcd.Settings/UnitFiles.cs",
         ],
         ["one of our programs has written it, under a name that no user chooses"] =
@@ -27,7 +29,8 @@ public sealed class ReaderTests
         ],
         ["it is in memory already"] =
         [
-            "apps/etcdctl/Pki/DepotCommands.cs", "src/storage/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs", "src/base/Etcd.Foundation/Files/TextFile.cs",
+            "apps/etcdctl/Pki/DepotCommands.cs", "src/storage/Etcd.Archive.Stores/S3/WebTokenTrimmer.cs",
+            "src/base/Etcd.Foundation/Files/TextFile.cs",
         ],
         ["only the build for tests has it"] = ["src/base/Etcd.Foundation/FailPoints/Control/"],
     };
@@ -37,7 +40,8 @@ public sealed class ReaderTests
         Matching(Unbounded), static path => !Exempt().Any(each => path.StartsWith(each, StringComparison.Ordinal)));
 
     [Fact]
-    public void Yaml_HasOneReader() => Assert.Equal(["src/base/Etcd.Settings/YamlItem.cs"], Matching(@"new Parser\(|YamlStream|Deserializer"));
+    public void Yaml_HasOneReader() =>
+        Assert.Equal(["src/base/Etcd.Settings/YamlItem.cs"], Matching(@"new Parser\(|YamlStream|Deserializer"));
 
     /// <summary>The framework also reads the names in a certificate of version 1, which our verifier has not checked.</summary>
     [Fact]

@@ -33,7 +33,7 @@ public sealed partial class TextTests
         ("apps/etcdctl/V2/Commands/MemberCommands.cs", "ETCD_NAME=", "Go's output"),
         ("apps/etcdctl/Commands/MemberCommands.cs", "={quote(", "Go's output, or SettingsValue as an argument"),
         ("apps/etcd/Commands/Check/TrialUnit.cs", "ExecStart=", "the unit's own words, and words from SettingsValue"),
-        ("src/base/Etcd.Foundation/Remedies/SystemdService.cs", "ReadWritePaths={argument}", "advice, with paths that the caller has quoted"),
+        ("src/base/Etcd.Foundation/Remedies/SystemdService.cs", "ReadWritePaths={argument}", "advice; the caller has quoted the paths"),
         ("src/base/Etcd.Foundation/Remedies/SystemdService.cs", "+ ReadLog", "a constant"),
         ("src/base/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
         ("src/base/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),

@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Foundation.GoText;
 using Etcd.Restoring.Offline;
 using Etcdutl.Pages;
 
@@ -187,7 +188,7 @@ internal static class BboltCommands
             else
                 keys++;
         }
-        output.Write($"{indent}{{\n{indent}    \"name\": {Etcd.Foundation.GoText.GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
+        output.Write($"{indent}{{\n{indent}    \"name\": {GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
         for (int i = 0; i < inside.Count; i++)
         {
             output.Write(i == 0 ? $",\n{indent}    \"buckets\": [\n" : ",\n");

@@ -3,7 +3,7 @@ using Etcd.Foundation.Remedies;
 
 namespace Etcd.Certificates.Errors;
 
-/// <summary>Whatever is wrong with a key, a request or a certificate: bad input, a policy that says no, a file that cannot be read.</summary>
+/// <summary>Whatever is wrong with a key, a request or a certificate: bad input, a policy that says no, an unreadable file.</summary>
 /// <remarks>Printed as cfssl prints it: errors with a code as one JSON line, the others as plain text.</remarks>
 public sealed class PkiException : FixableException
 {

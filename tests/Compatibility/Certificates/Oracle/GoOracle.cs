@@ -21,7 +21,8 @@ internal sealed class GoOracle : IDisposable
     {
         string go = RealTool.RequireFromConda("go", "go"), program = _folder.Combine("oracle");
         string home = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(go)!, ".."));
-        var build = new ProcessStartInfo(go, ["build", "-o", program, Path.Combine(Golden.Root, "../Compatibility/Certificates/Oracle/oracle.go")])
+        string source = Path.Combine(Golden.Root, "../Compatibility/Certificates/Oracle/oracle.go");
+        var build = new ProcessStartInfo(go, ["build", "-o", program, source])
         {
             UseShellExecute = false,
             RedirectStandardError = true,

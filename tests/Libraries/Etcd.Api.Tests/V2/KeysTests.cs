@@ -3,7 +3,7 @@ using Etcd.Api.Tests.Support;
 
 namespace Etcd.Api.Tests.V2;
 
-/// <summary><c>/v2/keys</c> on one member. What real etcd answers to hundreds of requests is compared in tests/Compatibility/Interop.</summary>
+/// <summary><c>/v2/keys</c> on one member. What real etcd answers to hundreds of requests is compared in the suite Interop.</summary>
 public sealed partial class KeysTests
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);

@@ -17,7 +17,8 @@ namespace Etcd.Hosting.Tests.Joining;
 [SystemTest]
 public sealed class ArchivedSetupTests : IDisposable
 {
-    private static readonly string s_golden = Path.GetFullPath(Path.Combine(Golden.Root, "../Libraries/Etcd.Hosting.Tests/Joining/Golden/archive"));
+    private static readonly string s_golden =
+        Path.GetFullPath(Path.Combine(Golden.Root, "../Libraries/Etcd.Hosting.Tests/Joining/Golden/archive"));
     private static readonly ObjectNames s_names = new(1);
 
     private readonly TempDirectory _folder = new();

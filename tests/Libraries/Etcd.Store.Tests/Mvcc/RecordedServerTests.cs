@@ -96,7 +96,7 @@ public class RecordedServerTests
 
     private static IEnumerable<string> Lines()
     {
-        string path = Path.Combine(Path.GetDirectoryName(TestKit.Golden.Root)!, "Libraries/Etcd.Store.Tests", "testdata", "etcd-3.4.23.jsonl.gz");
+        string path = Path.Combine(TestKit.Golden.Root, "../Libraries/Etcd.Store.Tests/testdata/etcd-3.4.23.jsonl.gz");
         using FileStream file = File.OpenRead(path);
         using var gzip = new GZipStream(file, CompressionMode.Decompress);
         using var reader = new StreamReader(gzip);

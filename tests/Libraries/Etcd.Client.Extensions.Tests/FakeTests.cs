@@ -85,7 +85,7 @@ public sealed class FakeTests(SharedServer server)
         Assert.Equal(changes[0].Event, EtcdModelFactory.KeyChange("model", "1", put).Event);
         Assert.Equal(changes[1].Event, EtcdModelFactory.KeyChange("model", value: null, deleted).Event);
         Assert.True(EtcdModelFactory.WatchCompacted(5).Is(EtcdError.Compacted));
-        Assert.True(new EtcdClientException(EtcdError.Timeout).MayHaveBeenCarriedOut);
+        Assert.True(new EtcdClientException(status: EtcdError.Timeout).MayHaveBeenCarriedOut);
     }
 
     private sealed class FakeLock : IEtcdLock

@@ -14,7 +14,7 @@ public sealed class PlaceholderTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, SystemTest]
     [InlineData("--name=a \\\r\n--cors=b\rUser=etcd", "--name=a|--cors=b")]
     [InlineData("--name=%i-%p-%N", "--name=one-etcd-etcd@one")]
     [InlineData("--data-dir=${STATE_DIRECTORY}/%%i", "--data-dir=/var/lib/etcd/one/%i")]
@@ -58,7 +58,7 @@ public sealed class PlaceholderTests : IDisposable
         Assert.Equal(needsTpm, new UnitCredential("key", _folder.Combine("key"), IsEncrypted: true).NeedsTpm());
     }
 
-    [Fact]
+    [Fact, SystemTest]
     public void Unit_OfAnInstance_HasTheDropInsOfItsTemplateAndOfAllServices()
     {
         string unit = Unit("ExecStart=/usr/bin/etcd ${A} ${B}");

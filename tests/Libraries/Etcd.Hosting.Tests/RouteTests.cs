@@ -125,9 +125,13 @@ public sealed partial class RouteTests : IDisposable
     [Fact]
     public void EveryPathInTheSources_IsDeclared()
     {
-        string sources = Path.Combine(Golden.Root, "..", "..", "src");
-        string[] paths = [.. ((string[])["Etcd.Api", "Etcd.Console", "Etcd.Peer", "Etcd.Proxy", "Etcd.Hosting"])
-            .SelectMany(project => Directory.EnumerateFiles(Path.Combine(sources, project), "*.cs", SearchOption.AllDirectories))
+        string[] folders =
+        [
+            "src/services/Etcd.Api", "src/services/Etcd.Console", "src/member/Etcd.Peer", "src/services/Etcd.Proxy",
+            "src/hosting/Etcd.Hosting", "apps/etcd/Commands/Discovery", "apps/etcd/Commands/Gateway", "apps/etcd/Commands/GrpcProxy",
+        ];
+        string[] paths = [.. folders.Select(static folder => Path.Combine(Golden.Root, "../..", folder))
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
             // Those commands name files, and serve nothing.
             .Where(static file => !file.Contains("/Setup/", StringComparison.Ordinal))

@@ -38,6 +38,7 @@ public sealed partial class TextTests
         ("src/base/Etcd.Foundation/Files/SystemdCredential.cs", "add LoadCredential=", "a sentence"),
         ("src/base/Etcd.Settings/CredentialVariables.cs", "no LoadCredentialEncrypted=", "a sentence"),
         ("apps/etcd/Commands/Service/PackagedService.cs", "add EnvironmentFile=", "a sentence"),
+        ("src/base/Etcd.Pki/Cluster/MemberFiles.cs", "CRL_FILE={list}", "a value of the same file, with its quotes"),
     ];
 
     [Fact]

@@ -27,11 +27,15 @@ public sealed class SettingsFileTests : IDisposable
 
     [Theory]
     [InlineData("ETCD_NAME=a\nMINE=1", "name", "b", "# ETCD_NAME=a\nMINE=1\nETCD_NAME=\"b\"\n")]
-    [InlineData("export ETCD_NAME=a\n", "ca-dir", "/c", "export ETCD_NAME=a\nexport ETCD_CA_DIR=\"/c\"\n")]
     [InlineData("ETCD_NAME=a\\\nb\n", "name", null, "# ETCD_NAME=a\\\n# b\n")]
     [InlineData("", "VAULT_TOKEN", "a$\"b", "VAULT_TOKEN=\"a\\$\\\"b\"\n")]
     public void Variables_Changed_KeepEveryLine(string before, string name, string? value, string after) =>
         Assert.Equal(after, Change(before, isYaml: false, name, value));
+
+    /// <summary>Systemd is asked whether this machine's unit reads the file.</summary>
+    [Fact, SystemTest]
+    public void Variables_OfAShell_AreExportedToo() => Assert.Equal(
+        "export ETCD_NAME=a\nexport ETCD_CA_DIR=\"/c\"\n", Change("export ETCD_NAME=a\n", isYaml: false, "ca-dir", "/c"));
 
     [Theory]
     [InlineData("{\"name\": \"a\"}")]

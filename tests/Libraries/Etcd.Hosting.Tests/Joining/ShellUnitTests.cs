@@ -5,7 +5,7 @@ using Etcd.TestKit;
 namespace Etcd.Hosting.Tests.Joining;
 
 /// <summary>Units that start etcd through a shell.</summary>
-[OnlyOn(OsKind.Linux, "systemd units")]
+[SystemTest]
 public sealed class ShellUnitTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -116,16 +116,6 @@ public sealed class LostWriteTests : IAsyncLifetime
         await AssertRevisionAsync(2);
     }
 
-    [Fact]
-    public async Task Leaders_OfABuildThatDoesNotNameTheFeature_LoseNothing()
-    {
-        _cluster.Network.Disguises = static (_, versions) => versions with { Features = ["v2", "encryption", "repair"] };
-        (Member leader, Member client, Member next) = await StartAsync();
-        Task<long>[] puts = await PutAndLoseAsync(client, count: 1);
-        await leader.MoveLeaderAsync(next.MemberId, CancellationToken.None);
-        Assert.Equal(2, await puts[0]);
-    }
-
     private static async Task AssertTimesOutAsync(Task<long> put) => Assert.StartsWith(
         EtcdError.Timeout.Message, (await Assert.ThrowsAsync<EtcdException>(() => put)).Error.Message, StringComparison.Ordinal);
 

@@ -34,7 +34,6 @@ internal static class SuitablePlans
     /// longer, and prints the seed that does.</summary>
     public static ulong LastFinderOf(PlantedBug? bug) => bug switch
     {
-        PlantedBug.DatabaseAheadOfLog => 32,
         PlantedBug.ReadsAloneDuringPromotion => 112,
         PlantedBug.StalledLeaderExpiresLeases => 328,
         _ => 0,

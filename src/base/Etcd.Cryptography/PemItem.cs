@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
@@ -21,6 +22,10 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
     private const string Dashes = "-----";
 
     private static readonly Dictionary<string, string> s_noHeaders = new(StringComparer.Ordinal);
+
+    /// <summary>The last four are a block's dashes in a file that was joined from parts in different encodings.</summary>
+    private static readonly SearchValues<string> s_remains =
+        SearchValues.Create(["--BEGIN", "--END", "-\0-\0", "-\0\0\0-", "\u2D2D\u2D2D", "\u2D00\u2D00"], StringComparison.Ordinal);
 
     /// <summary>Finds the first whole block; text before it and broken blocks are skipped, as Go does.</summary>
     /// <param name="text">Any text; the search is linear in its length.</param>
@@ -75,8 +80,7 @@ public sealed record PemItem(string Label, IReadOnlyDictionary<string, string> H
             for (int number = 1; !skipped.IsEmpty; number++)
             {
                 ReadOnlySpan<char> line = TakeLine(ref skipped).TrimStart();
-                if (!line.StartsWith('#')
-                    && (line.Contains("--BEGIN", StringComparison.Ordinal) || line.Contains("--END", StringComparison.Ordinal)))
+                if (!line.StartsWith('#') && line.ContainsAny(s_remains))
                     return $"has a broken PEM block at line {text[..start].Count('\n') + number}";
             }
             rest = hasBlock ? after : [];

@@ -19,6 +19,11 @@ public sealed class RotatingFileTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public void Settings_InAnyLetterCase_CountAsForGo() => Assert.Equal(
+        new LogRotation(MaxMegabytes: 1, MaxAgeDays: 0, MaxBackups: 2, LocalTime: false, Compress: true),
+        LogRotation.Parse("""{"maxsize": 5, "MaxSize": 1, "MAXBACKUPS": 2, "Compress": true}""", out _));
+
     /// <summary>Two lines fill a megabyte; of three old files two stay, named by their time, and no line is cut.</summary>
     [Theory]
     [InlineData(false)]

@@ -33,7 +33,12 @@ internal sealed record LogRotation(int MaxMegabytes, int MaxAgeDays, int MaxBack
         }
     }
 
-    private static int Number(JsonElement root, string name) => root.TryGetProperty(name, out JsonElement value) ? value.GetInt32() : 0;
+    private static int Number(JsonElement root, string name) => Find(root, name)?.GetInt32() ?? 0;
 
-    private static bool IsSet(JsonElement root, string name) => root.TryGetProperty(name, out JsonElement value) && value.GetBoolean();
+    private static bool IsSet(JsonElement root, string name) => Find(root, name)?.GetBoolean() ?? false;
+
+    /// <summary>Compat: Go takes the last key in any letter case.</summary>
+    private static JsonElement? Find(JsonElement root, string name) => root.EnumerateObject()
+        .Where(key => key.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+        .Select(static key => (JsonElement?)key.Value).LastOrDefault();
 }

@@ -16,7 +16,7 @@ internal static class RequestFile
     /// <exception cref="Etcd.Certificates.Errors.PkiException">It cannot be read, or is not a request.</exception>
     public static RequestSpec Read(CommandContext context, string file)
     {
-        GoJsonValue json = GoJsonValue.Parse(context.Console.ReadFileOrInput(file));
+        GoJsonValue json = GoJsonValue.Parse(context.Console.ReadFileOrInput(file), file);
         string name = file == "-" ? "the request" : file;
         foreach (string hint in json.IsObject ? Hints(json, name, context.Options) : [])
             context.Console.Error.Write($"hint: {hint}\n");

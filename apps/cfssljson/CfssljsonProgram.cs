@@ -48,9 +48,10 @@ internal static class CfssljsonProgram
 
     private static void Split(FlagSet flags, string baseName, ToolConsole console)
     {
-        byte[] json = Read(flags.Text("f"), console);
+        string path = flags.Text("f");
+        byte[] json = Read(path, console);
         // All files are known before the first is written: a broken input leaves nothing behind.
-        IReadOnlyList<OutputFile> files = OutputFiles.In(flags.IsOn("bare") ? ParseBare(json) : ParseAnswer(json));
+        IReadOnlyList<OutputFile> files = OutputFiles.In(flags.IsOn("bare") ? ParseBare(json, path) : ParseAnswer(json, path));
         if (!flags.IsOn("stdout") && !flags.IsOn(KeyInPlace.Flag))
             KeyInPlace.Check(files, baseName);
         foreach (OutputFile file in files)
@@ -83,20 +84,20 @@ internal static class CfssljsonProgram
         }
     }
 
-    private static GoJsonValue ParseBare(byte[] json) => Guard(json, () =>
+    private static GoJsonValue ParseBare(byte[] json, string path) => Guard(json, () =>
     {
-        GoJsonValue input = GoJsonValue.Parse(json);
+        GoJsonValue input = GoJsonValue.Parse(json, path);
         input.Members("map[string]interface {}");
         return input;
     });
 
-    private static GoJsonValue ParseAnswer(byte[] json)
+    private static GoJsonValue ParseAnswer(byte[] json, string path)
     {
         bool isSuccess = false;
         var messages = new List<string>();
         GoJsonValue result = Guard(json, () =>
         {
-            GoJsonValue answer = GoJsonValue.Parse(json).AsStruct("main.Response");
+            GoJsonValue answer = GoJsonValue.Parse(json, path).AsStruct("main.Response");
             isSuccess = answer.BooleanOrFalse("success");
             foreach (GoJsonValue message in answer.Find("errors")?.Items("[]main.ResponseMessage") ?? [])
                 messages.Add(message.AsStruct("main.ResponseMessage").StringOrEmpty("message"));

@@ -31,7 +31,7 @@ internal sealed class SignCommand : ICfsslCommand
         int next = 0;
         string csrFile = options.Csr.Length > 0 ? options.Csr : context.Argument(next++);
         SubjectOverride? subject = next < context.Arguments.Count
-            ? SubjectOverride.FromJson(GoJsonValue.Parse(InputFile.Read(context.Arguments[next])))
+            ? SubjectOverride.FromJson(GoJsonValue.Parse(InputFile.Read(context.Arguments[next]), context.Arguments[next]))
             : null;
         string csr = context.Console.ReadTextOrInput(csrFile);
         SignerFactory.CheckCaFlags(context, article: "");

@@ -58,7 +58,7 @@ internal sealed class CertificateDatabase
         GoJsonValue config;
         try
         {
-            config = GoJsonValue.Parse(json).AsStruct("dbconf.DBConfig");
+            config = GoJsonValue.Parse(json, configFile).AsStruct("dbconf.DBConfig");
         }
         catch (PkiException error)
         {

@@ -135,6 +135,16 @@ public sealed class CommandTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("genkey", "FILE")]
+    [InlineData("genkey", "-config", "FILE", "leaf.json")]
+    public void Json_WithInvalidBytes_IsNamed(params string[] arguments)
+    {
+        File.WriteAllBytes(P("latin.json"), [.. "{\"CN\":\"caf"u8, 0xE9, .. "\"}"u8]);
+        ToolResult result = OurTool.Cfssl([.. arguments.Select(word => word == "FILE" ? P("latin.json") : word)]);
+        Assert.Contains("latin.json: line 1 has bytes", result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void GenCert_ExpiredCa_SignsOnlyWhenAllowed()
     {

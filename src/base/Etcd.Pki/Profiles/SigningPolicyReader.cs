@@ -36,18 +36,18 @@ public sealed class SigningPolicyReader
         {
             throw Invalid("could not read configuration file", $"-config {path}: {error.Message}");
         }
-        return Parse(json, log);
+        return Parse(json, log, path);
     }
 
     /// <inheritdoc cref="ReadFile"/>
-    public static SigningPolicy Parse(ReadOnlySpan<byte> json, PkiLog log)
+    public static SigningPolicy Parse(ReadOnlySpan<byte> json, PkiLog log, string path = "-")
     {
         GoJsonValue config;
         GoJsonValue? signing;
         var reader = new SigningPolicyReader(log);
         try
         {
-            config = GoJsonValue.Parse(json).AsStruct("config.Config");
+            config = GoJsonValue.Parse(json, path).AsStruct("config.Config");
             reader.ReadKeysAndRemotes(config);
             signing = config.Find("signing")?.AsStruct("config.Signing");
             return signing is null

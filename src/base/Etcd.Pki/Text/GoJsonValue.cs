@@ -53,8 +53,9 @@ public sealed class GoJsonValue
     public bool IsArray => _shape == Shape.Array;
 
     /// <param name="json">In UTF-8, or with a byte-order mark.</param>
+    /// <param name="file">Where the bytes are from, for the message; a dash for a stream.</param>
     /// <exception cref="PkiException">The bytes are not one JSON value.</exception>
-    public static GoJsonValue Parse(ReadOnlySpan<byte> json)
+    public static GoJsonValue Parse(ReadOnlySpan<byte> json, string file = "-")
     {
         try
         {
@@ -63,7 +64,7 @@ public sealed class GoJsonValue
         catch (TextEncodingException other)
         {
             // Go puts U+FFFD for each such byte, and the certificate would get another name than the user wrote.
-            throw new PkiException("json: the text is not UTF-8", other.Message);
+            throw new PkiException("json: the text is not UTF-8", file == "-" ? other.Message : $"{file}: {other.Message}");
         }
     }
 

@@ -165,9 +165,9 @@ internal static class UserCommands
         {
             // The first word of the first line, as Go's Scanf reads it.
             string[] words = LineReader.ReadLastLine(invocation.Terminal.In).Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
-            return words.Length == 0 ? "" : words[0];
+            return words.Length == 0 ? "" : PasswordPrompt.CheckNew(words[0]);
         }
-        string password = PasswordPrompt.Ask(invocation.Terminal, $"Password of {user}: ");
+        string password = PasswordPrompt.CheckNew(PasswordPrompt.Ask(invocation.Terminal, $"Password of {user}: "));
         if (password.Length == 0)
             throw Invocation.BadArguments("empty password");
         string again = PasswordPrompt.Ask(invocation.Terminal, $"Type password of {user} again for confirmation: ");

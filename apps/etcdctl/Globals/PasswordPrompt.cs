@@ -17,6 +17,10 @@ internal static class PasswordPrompt
         return password;
     }
 
+    /// <summary>Nobody could type a password that has kept the mark of the file that it came from.</summary>
+    public static string CheckNew(string password) => !password.StartsWith('\uFEFF') ? password : throw new ExitException(
+        ExitCode.InvalidInput, "the password on standard input begins with a byte-order mark; save its file as UTF-8 without one");
+
     private static string ReadHidden()
     {
         var typed = new StringBuilder();

@@ -83,7 +83,7 @@ internal static class UserCommands
         // The server would create a user that does not exist.
         if (!(await run.LimitedAsync(client.Auth.ListUsersAsync)).Contains(name))
             throw V2Run.Refused($"auth: User {name} does not exist.");
-        string password = PasswordPrompt.Ask(run.Terminal, NewPassword);
+        string password = PasswordPrompt.CheckNew(PasswordPrompt.Ask(run.Terminal, NewPassword));
         await run.LimitedAsync(token => client.Auth.SetPasswordAsync(name, password, token));
         run.Terminal.Out.Write("Password updated\n");
     }

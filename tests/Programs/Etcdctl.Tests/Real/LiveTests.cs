@@ -313,6 +313,18 @@ public class LiveTests(RealEtcdFixture fixture)
     }
 
     [Fact, SystemTest]
+    public async Task UserAdd_PasswordWithAByteOrderMark_IsRejected()
+    {
+        string endpoint = (await fixture.ServerAsync()).Endpoint;
+        using var line = new MemoryStream("\uFEFFsecret\r\n"u8.ToArray());
+
+        ToolResult result =
+            await Tool.RunAsync(new ToolInput { Stream = line }, "user", "add", "marked", "--interactive=false", "--endpoints", endpoint);
+
+        Assert.Contains("byte-order mark", result.Complaint, StringComparison.Ordinal);
+    }
+
+    [Fact, SystemTest]
     public async Task UserPasswd_OneLineIsEnough()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;

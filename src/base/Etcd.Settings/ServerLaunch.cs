@@ -16,6 +16,9 @@ public sealed record ServerLaunch(
 
     public string WorkingDirectory { get => field ?? Unit?.WorkingDirectory ?? ""; private init; }
 
+    /// <summary>Whether the unit starts another program, which may give etcd any arguments.</summary>
+    public bool StartsScript { get; private init; }
+
     public static ServerLaunch FromConfigFile(string path, IReadOnlyDictionary<string, string> variables) =>
         new(path, ["--config-file", path], variables);
 
@@ -62,7 +65,7 @@ public sealed record ServerLaunch(
         var unit = ServiceUnit.Read(files);
         return (ShellCommand.Unwrap(unit.Command) ?? [.. unit.Command]) is [var program, .. var arguments] && MemberProcess.IsEtcd(program)
             ? new(files.Paths[0], arguments, unit.Variables, unit)
-            : admitsScript ? new(files.Paths[0], [], unit.Variables, unit)
+            : admitsScript ? new(files.Paths[0], [], unit.Variables, unit) { StartsScript = true }
             : throw new SettingsException(
                 $"{files.Paths[0]} starts {unit.Command.FirstOrDefault()}, so the settings of its etcd are unknown")
             {

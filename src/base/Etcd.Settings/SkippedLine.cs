@@ -12,14 +12,14 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
     /// <summary>Whether saving the file as plain UTF-8 would make it count.</summary>
     public bool IsOfEncoding { get; private init; }
 
-    /// <summary>Whether it is in the unit or a drop-in, where every line is meant as a setting.</summary>
-    public bool IsOfUnit { get; private init; }
+    /// <summary>Whether it is in the unit or a drop-in, and may have a flag, a variable, a file or the user of the member.</summary>
+    public bool IsMembers { get; private init; }
 
     internal static SkippedLine DescribeInUnit(string path, int number, string line) => new(
         path, Setting().Match(line).Groups["name"].Value is [_, ..] name ? name : "that line", $"systemd skips {path} line {number}",
         "correct or remove it. A line continues only if a backslash is its very last character, and only spaces and tabs are blanks")
     {
-        IsOfUnit = true,
+        IsMembers = !OtherSetting().IsMatch(line),
     };
 
     internal static SkippedLine Describe(string path, int number, string line, bool followsComment)
@@ -41,4 +41,8 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
 
     [GeneratedRegex("""(?<name>\w[\w-]*)["']?\s*[=:]|^\s*(--(?<name>[\w-]+)|(?<name>ETCD_\w+))""", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Setting();
+
+    [GeneratedRegex("""^(?!.*(ETCD_|--|[=\s"-]/))[ \t]*(?!Exec|Env|Us|Gr|Load|Set)[A-Z][A-Za-z]*[a-z]=""",
+        RegexOptions.ExplicitCapture, 10_000)]
+    private static partial Regex OtherSetting();
 }

@@ -52,6 +52,7 @@ public sealed class ServiceTests
     [InlineData(@"ExecStart=/usr/bin/etcd \\ \n  --client-cert-auth", "line 4; the service would lack client-cert-auth")]
     [InlineData(@"ExecStart=/usr/bin/etcd \\\n\302\240--client-cert-auth", "is not a valid flag")]
     [InlineData(@"ExecStart=/usr/bin/etcd\n\343\200\200EnvironmentFile=/etc/tls", "line 4; the service would lack EnvironmentFile")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnviromentFile=-/etc/tls", "line 4; the service would lack EnviromentFile")]
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack Environment")]
     public void Check_OfAUnitThatSystemdReadsOtherwise_Fails_AndShowsNoValue(string lines, string problem) => Run($"""
         install -d -o etcd /var/lib/etcd; drop_in "$(printf 'ExecStart=\n{lines}')"
@@ -63,6 +64,26 @@ public sealed class ServiceTests
         install -d -o etcd /var/lib/etcd; printf '# \263\311\n' >$conf; drop_in "$(cat $conf; echo ProtectTomorrow=yes)"
         /given/etcd check >said; says 'Found no problem'
         printf 'ETCD_NAME=\263\311\n' >>$conf; fails /given/etcd check; says "$conf line 2 has bytes that are not UTF-8"
+        """);
+
+    [Fact]
+    public void Check_OfASkippedLineWithoutASettingOfTheMember_OnlyWarns() => Run("""
+        install -d -o etcd /var/lib/etcd; drop_in "$(printf 'Restart=always # mine\n[Unit]\nDocumentation=example.com/etcd')"
+        /given/etcd check >said; says 'warning.*line 2'; says 'warning.*line 4'
+        """);
+
+    [Theory]
+    [InlineData("ExecStart=/usr/bin/etcd --name b", "more than one ExecStart")]
+    [InlineData("WorkingDirectory=relative", "fatal error")]
+    public void Check_OfAUnitThatSystemdRejects_Fails_AlsoBeforeItIsInstalled(string line, string problem) => Run($"""
+        printf '%s\n' [Service] 'ExecStart=/usr/bin/etcd --data-dir /srv/a' '{line}' >/srv/draft.service
+        fails /given/etcd check --unit /srv/draft.service; says 'systemd would not start the unit.*{problem}'
+        """);
+
+    [Fact]
+    public void Paths_OfAUnitThatStartsAnotherProgram_AreIncomplete() => Run("""
+        drop_in "$(printf 'ExecStart=\nExecStart=/usr/bin/nice /usr/bin/etcd --data-dir /srv/a')"
+        /given/etcd check --paths >said 2>&1 || echo "code $?" >>said; says 'code 3'; says 'starts another program'
         """);
 
     [Fact]

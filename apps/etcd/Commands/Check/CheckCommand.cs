@@ -74,6 +74,8 @@ internal static class CheckCommand
             run.Terminal.Out.WriteLine($"{(closed.IsHidden ? "hidden" : "read-only")} {closed.Name} {closed.Path}");
         if (parsed.Failure is { } mistake)
             throw new SettingsException(mistake);
+        if (launch.StartsScript)
+            run.End(CommandOutcome.Incomplete("the unit starts another program, so only its variables were read"));
     }
 
     private static async Task<CheckReport> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)

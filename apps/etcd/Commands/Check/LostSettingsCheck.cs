@@ -29,7 +29,7 @@ internal static class LostSettingsCheck
         SystemdAnalyzer.FindSkipped(unit.Files)
             .Concat(unit.EnvironmentFiles.Except([FindConfigFile(service) ?? ""]).SelectMany(EnvironmentFile.FindSkipped));
 
-    public static bool IsSetting(SkippedLine line) => line.IsOfUnit || line.Name.StartsWith("ETCD_", StringComparison.OrdinalIgnoreCase)
+    public static bool IsSetting(SkippedLine line) => line.IsMembers || line.Name.StartsWith("ETCD_", StringComparison.OrdinalIgnoreCase)
         || line.Name == "DAEMON_ARGS" || ServiceVariables.Has(line.Name) || FlagTable.FindAnyCase(line.Name) is not null;
 
     /// <summary>One problem for the lines of a file that have the same fix.</summary>

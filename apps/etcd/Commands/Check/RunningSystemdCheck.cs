@@ -3,18 +3,15 @@ using System.Globalization;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Foundation.Remedies;
-using Etcd.Server.Boot;
 using Etcd.Settings;
 
 namespace Etcd.App.Commands.Check;
 
-/// <summary>Asks the running systemd what the trial does not show: whether it accepts the whole unit, and what it has only until the next
-/// reboot.</summary>
+/// <summary>Asks the running systemd what the trial does not show: what it has only until the next reboot.</summary>
 internal static class RunningSystemdCheck
 {
     /// <param name="dataFolders">Those of the member's data and log.</param>
     public static CheckReport AddFindings(CheckReport report, UnitFiles unit, IEnumerable<string> dataFolders, bool isRunning) => report
-        .WithProblems(CheckReport.Systemd, FindRejection(unit))
         .WithWarnings(isRunning ? FindUnloadedChanges(unit) : [])
         .WithWarnings([.. FindPassingVariables(unit), .. dataFolders.SelectMany(FindPassingMount)]);
 
@@ -32,23 +29,6 @@ internal static class RunningSystemdCheck
 
     private static string Show(string unit, string property) =>
         Ask("systemctl", "show", "--value", $"--property={property}", unit)?.Text ?? "";
-
-    /// <summary>The tool also reports on the units that this one depends on, and a start does not fail for those.</summary>
-    private static IEnumerable<BootException> FindRejection(UnitFiles unit)
-    {
-        if (UnitFiles.Folders.Contains(Path.GetDirectoryName(unit.Paths[0]))
-            && SystemdAnalyzer.Verify(unit) is { ExitCode: not 0, Error: var error }
-            && error.Split("; ").Where(IsAboutUnit).ToArray() is [_, ..] lines)
-        {
-            yield return new BootException(
-                $"systemd would not start the unit: {string.Join("; ", lines)}",
-                unit.IsMasked ? SystemdService.Command("unmask", unit.Name)
-                    : $"correct that with `{SystemdService.Command("edit", unit.Name)}`");
-        }
-
-        bool IsAboutUnit(string line) =>
-            line.StartsWith($"{unit.Name}: ", StringComparison.Ordinal) || line.StartsWith($"Unit {unit.Name} ", StringComparison.Ordinal);
-    }
 
     /// <summary>A reboot reads the unit's files, but a restart uses what systemd has loaded.</summary>
     private static string[] FindUnloadedChanges(UnitFiles unit) => Show(unit.Name, "NeedDaemonReload") == "yes"

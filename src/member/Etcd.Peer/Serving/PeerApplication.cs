@@ -97,6 +97,8 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
         else if (route is null)
             await PlainReply.NotFoundAsync(http);
         else if (await rights.AdmitAsync(http, route.Right))
-            await route.HandleAsync(this, http);
+            await (route.Method is null || HttpMethods.Equals(route.Method, http.Request.Method)
+                ? route.HandleAsync(this, http)
+                : PlainReply.MethodNotAllowedAsync(http, route.Method));
     }
 }

@@ -35,26 +35,26 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new(SnapshotPost.PartPath, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandlePartAsync)),
         new(SnapshotPost.MessagePath, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandleAsync)),
         new(Prober.Path, PeerRight.Peer, static (port, http) => port.Questions.ProbeAsync(http)),
-        new("/version", PeerRight.Peer, static (port, http) => port.Questions.VersionAsync(http)),
-        new("/members", PeerRight.Peer, static (port, http) => port.Questions.MembersAsync(http)),
-        new("/members/hashkv", PeerRight.Peer, static (port, http) => port.Questions.HashKvAsync(http)),
-        new(QuestionEndpoints.KeyPath, PeerRight.Peer, static (port, http) => port.Questions.WrappedKeyAsync(http)),
-        new(QuestionEndpoints.ArchivePath, PeerRight.Peer, static (port, http) => port.Questions.ArchiveClaimAsync(http)),
-        new(QuestionEndpoints.FitnessPath, PeerRight.Peer, static (port, http) => port.Questions.FitnessAsync(http)),
-        new(QuestionEndpoints.SessionPath, PeerRight.Peer, static (port, http) => port.Questions.SessionAsync(http)),
-        new(PromotePrefix, PeerRight.Peer,
+        Get("/version", PeerRight.Peer, static (port, http) => port.Questions.VersionAsync(http)),
+        Get("/members", PeerRight.Peer, static (port, http) => port.Questions.MembersAsync(http)),
+        Get("/members/hashkv", PeerRight.Peer, static (port, http) => port.Questions.HashKvAsync(http)),
+        Get(QuestionEndpoints.KeyPath, PeerRight.Peer, static (port, http) => port.Questions.WrappedKeyAsync(http)),
+        Get(QuestionEndpoints.ArchivePath, PeerRight.Peer, static (port, http) => port.Questions.ArchiveClaimAsync(http)),
+        Get(QuestionEndpoints.FitnessPath, PeerRight.Peer, static (port, http) => port.Questions.FitnessAsync(http)),
+        Get(QuestionEndpoints.SessionPath, PeerRight.Peer, static (port, http) => port.Questions.SessionAsync(http)),
+        Post(PromotePrefix, PeerRight.Peer,
             static (port, http) => port.Questions.PromoteAsync(http, http.Request.Path.Value![PromotePrefix.Length..])),
-        new("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),
+        Get("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),
         new("/leases", PeerRight.Peer, static (port, http) => port.Leases.RenewAsync(http)),
         new("/leases/internal", PeerRight.Peer, static (port, http) => port.Leases.TimeToLiveAsync(http)),
         new(LeaseEndpoints.BatchPath, PeerRight.Peer, static (port, http) => port.Leases.BatchAsync(http)),
-        new(RepairEndpoints.ConditionPath, PeerRight.Peer, static (port, http) => port.Repairs.ConditionAsync(http)),
-        new(RepairEndpoints.DatabasePath, PeerRight.DatabaseReader, static (port, http) => port.Repairs.DatabaseAsync(http)),
+        Get(RepairEndpoints.ConditionPath, PeerRight.Peer, static (port, http) => port.Repairs.ConditionAsync(http)),
+        Post(RepairEndpoints.DatabasePath, PeerRight.DatabaseReader, static (port, http) => port.Repairs.DatabaseAsync(http)),
         new(ManagedEndpoints.AuthorityPath, PeerRight.VerifiedPeer, static (port, http) => port.Managed!.AuthorityAsync(http))
         {
             IsServedBy = static port => port.Managed is not null,
         },
-        new(PodEndpoint.Path, PeerRight.Newcomer, static (port, http) => port.Pods!.HandleAsync(http))
+        Post(PodEndpoint.Path, PeerRight.Newcomer, static (port, http) => port.Pods!.HandleAsync(http)) with
         {
             IsServedBy = static port => port.Pods is not null,
         },
@@ -63,6 +63,15 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
     /// <summary>Some exist only with a flag.</summary>
     public Func<PeerApplication, bool> IsServedBy { get; private init; } = static _ => true;
 
+    /// <summary>The only method that it takes; null if that is up to the handler.</summary>
+    public string? Method { get; private init; }
+
     public static PeerRoute? Find(string path) =>
         All.FirstOrDefault(route => route.Path.EndsWith('/') ? path.StartsWith(route.Path, StringComparison.Ordinal) : path == route.Path);
+
+    private static PeerRoute Get(string path, PeerRight right, Func<PeerApplication, HttpContext, Task> handle) =>
+        new(path, right, handle) { Method = HttpMethods.Get };
+
+    private static PeerRoute Post(string path, PeerRight right, Func<PeerApplication, HttpContext, Task> handle) =>
+        new(path, right, handle) { Method = HttpMethods.Post };
 }

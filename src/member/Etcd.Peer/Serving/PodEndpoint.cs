@@ -16,9 +16,7 @@ internal sealed class PodEndpoint(Func<JoinRequest, PeerRequest, Task<JoinRespon
 
     public async Task HandleAsync(HttpContext http)
     {
-        if (!HttpMethods.IsPost(http.Request.Method))
-            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
-        else if (await PostedBody.ReadMessageAsync(http, JoinRequest.Parser, MaxRequestBytes) is not { } request)
+        if (await PostedBody.ReadMessageAsync(http, JoinRequest.Parser, MaxRequestBytes) is not { } request)
             await PlainReply.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
         else
             await RespondAsync(http, await decideAsync(request, rights.RequestOf(http, Verbs.MemberJoin)));

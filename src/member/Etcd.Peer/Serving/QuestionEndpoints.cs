@@ -37,16 +37,12 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
 
     public Task MembersAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-            return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         SetClusterId(http);
         return WriteMembersAsync(http);
     }
 
     public Task VersionAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-            return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         PeerVersions versions = answers.Versions;
         string storage = versions.Storage.Length > 0 ? versions.Storage : "unknown";
         string ours = versions.Features is not { } features ? ""
@@ -58,29 +54,19 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         return PlainReply.TextAsync(http, json, PlainReply.Json);
     }
 
-    public Task WrappedKeyAsync(HttpContext http) => HttpMethods.IsGet(http.Request.Method)
-        ? PlainReply.BodyAsync(http, "application/octet-stream", answers.WrappedKey)
-        : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
+    public Task WrappedKeyAsync(HttpContext http) => PlainReply.BodyAsync(http, "application/octet-stream", answers.WrappedKey);
 
     public Task ArchiveClaimAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-            return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         SetClusterId(http);
         return PlainReply.BodyAsync(http, "application/json", answers.ArchiveClaim);
     }
 
-    public async Task FitnessAsync(HttpContext http) => await (HttpMethods.IsGet(http.Request.Method)
-        ? PlainReply.BodyAsync(http, "application/json", FitnessJson.Encode(await answers.MeasureFitnessAsync()))
-        : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get));
+    public async Task FitnessAsync(HttpContext http) =>
+        await PlainReply.BodyAsync(http, "application/json", FitnessJson.Encode(await answers.MeasureFitnessAsync()));
 
     public async Task SessionAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-        {
-            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
-            return;
-        }
         bool isOpen = await answers.IsSessionOpenAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted);
         await PlainReply.TextAsync(http, isOpen ? "true" : "false", "text/plain");
     }
@@ -88,11 +74,6 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
     /// <param name="idText">The rest of the path.</param>
     public async Task PromoteAsync(HttpContext http, string idText)
     {
-        if (!HttpMethods.IsPost(http.Request.Method))
-        {
-            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
-            return;
-        }
         SetClusterId(http);
         if (!ulong.TryParse(idText, NumberStyles.None, CultureInfo.InvariantCulture, out ulong id))
         {
@@ -116,11 +97,6 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
 
     public async Task HashKvAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-        {
-            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
-            return;
-        }
         string asked = http.Request.Headers[PeerHeaders.ClusterId].ToString();
         if (asked.Length > 0 && asked != ClusterId)
         {
@@ -146,11 +122,6 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
 
     public async Task DowngradeEnabledAsync(HttpContext http)
     {
-        if (!HttpMethods.IsGet(http.Request.Method))
-        {
-            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
-            return;
-        }
         SetClusterId(http);
         try
         {

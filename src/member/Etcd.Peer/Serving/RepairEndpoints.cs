@@ -21,14 +21,11 @@ internal sealed class RepairEndpoints(IPeerAnswers answers, PeerRights rights, P
         _ => "damaged",
     };
 
-    public Task ConditionAsync(HttpContext http) => !HttpMethods.IsGet(http.Request.Method)
-        ? PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get)
-        : RespondAsync(http, async () => await PlainReply.TextAsync(http, TextOf(await ConditionForAsync(http))));
+    public Task ConditionAsync(HttpContext http) =>
+        RespondAsync(http, async () => await PlainReply.TextAsync(http, TextOf(await ConditionForAsync(http))));
 
     public Task DatabaseAsync(HttpContext http)
     {
-        if (!HttpMethods.IsPost(http.Request.Method))
-            return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
         if (http.Request.Headers[PeerHeaders.ClusterId] != answers.ClusterId.ToString("x", CultureInfo.InvariantCulture))
             return PlainReply.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, "cluster ID mismatch");
         return RespondAsync(http, () => SendAsync(http, rights.RequestOf(http, Verbs.Snapshot)));

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Etcd.Doctor;
+using Etcd.Foundation;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Console.Learn;

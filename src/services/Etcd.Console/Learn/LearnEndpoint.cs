@@ -1,4 +1,4 @@
-using Etcd.Doctor;
+using Etcd.Foundation;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Console.Learn;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 
 namespace Etcd.Console.Live;
 

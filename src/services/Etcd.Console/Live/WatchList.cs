@@ -1,5 +1,5 @@
 using Etcd.Api.Pipeline;
-using Etcd.Doctor;
+using Etcd.Foundation;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Etcd.Store.Watch;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Client;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 
 namespace Etcd.Doctor.Moving;
 

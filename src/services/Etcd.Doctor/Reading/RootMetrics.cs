@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 using Etcd.Protocol.Monitoring;
 
 namespace Etcd.Doctor.Reading;

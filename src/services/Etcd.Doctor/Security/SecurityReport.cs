@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Security.Rules;
+using Etcd.Foundation;
 
 namespace Etcd.Doctor.Security;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
+using Etcd.Foundation;
 using Etcd.Protocol.Traffic;
 using Google.Protobuf;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
 
-namespace Etcd.Doctor;
+namespace Etcd.Foundation;
 
 /// <summary>Writes properties whose values are arrays.</summary>
-public static class JsonArrays
+public static class JsonOutput
 {
     /// <summary>Writes an array with an object for each item.</summary>
     public static void WriteObjects<T>(this Utf8JsonWriter json, string name, IEnumerable<T> items, Action<T> writeProperties)

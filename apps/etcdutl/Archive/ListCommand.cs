@@ -1,10 +1,10 @@
-using System.Buffers;
 using System.Text.Json;
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 using Etcd.Restoring;
 
 namespace Etcdutl.Archive;
@@ -32,7 +32,7 @@ internal static class ListCommand
             timelines.Add(await Inventory.TakeAsync(each, invocation.Interrupted));
         archive.Progress.Hide();
         if (invocation.WritesJson)
-            invocation.ResultOutput().Write([.. ToJson(archive.Store.Url, timelines), (byte)'\n']);
+            invocation.ResultOutput().Write([.. ToJson(archive.Store.Url, timelines).Span, (byte)'\n']);
         else
             invocation.Terminal.Out.WriteLine(string.Join('\n', timelines.SelectMany(each => Describe(each, archive.Time)).Append(NotChecked)));
         if (timelines.Exists(static each => each.Damage.Count > 0))
@@ -65,38 +65,31 @@ internal static class ListCommand
 
     private static bool EndsInGap(Timeline timeline) => !timeline.Bases.Any(each => each.Anchor.ChainStart == timeline.Head.ChainStart);
 
-    private static ReadOnlySpan<byte> ToJson(string url, List<Timeline> timelines)
+    private static ReadOnlyMemory<byte> ToJson(string url, List<Timeline> timelines) => JsonOutput.Object(json =>
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-        {
-            json.WriteStartObject();
-            json.WriteString("url", url);
-            WriteObjects(json, "timelines", timelines, timeline => Write(json, timeline));
-            json.WriteEndObject();
-        }
-        return buffer.WrittenSpan;
-    }
+        json.WriteString("url", url);
+        json.WriteObjects("timelines", timelines, timeline => Write(json, timeline));
+    });
 
     private static void Write(Utf8JsonWriter json, Timeline timeline)
     {
         json.WriteNumber("number", timeline.Name.Number);
         json.WriteString("id", timeline.Name.Id);
         json.WriteString("clusterId", $"{timeline.Name.ClusterId:x}");
-        WriteObjects(json, "spans", timeline.Spans, span =>
+        json.WriteObjects("spans", timeline.Spans, span =>
         {
             Write(json, "from", span.From);
             Write(json, "to", span.To);
             json.WriteBoolean("followsGap", span.FollowsGap);
         });
         json.WriteBoolean("endsInGap", EndsInGap(timeline));
-        WriteObjects(json, "bases", timeline.Bases, each =>
+        json.WriteObjects("bases", timeline.Bases, each =>
         {
             json.WriteString("name", each.Name);
             Write(json, "at", each.Mark);
             json.WriteNumber("bytes", each.DatabaseBytes + each.V2Bytes);
         });
-        WriteObjects(json, "damage", timeline.Damage, damage => json.WriteString("message", damage.Message));
+        json.WriteObjects("damage", timeline.Damage, damage => json.WriteString("message", damage.Message));
         if (timeline.LastProof is not { } proof)
         {
             json.WriteNull("lastProof");
@@ -115,17 +108,5 @@ internal static class ListCommand
         json.WriteString("time", mark.Time.UtcDateTime);
         json.WriteNumber("revision", mark.Revision);
         json.WriteEndObject();
-    }
-
-    private static void WriteObjects<T>(Utf8JsonWriter json, string name, IEnumerable<T> items, Action<T> writeFields)
-    {
-        json.WriteStartArray(name);
-        foreach (T item in items)
-        {
-            json.WriteStartObject();
-            writeFields(item);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
     }
 }

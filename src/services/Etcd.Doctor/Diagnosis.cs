@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Etcd.Doctor.Checks;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Remedies;
 
@@ -70,10 +71,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     {
         json.WriteBoolean("healthy", IsHealthy);
         json.WriteString("headline", Headline);
-        json.WriteStartArray("findings");
-        foreach (Finding finding in Findings)
+        json.WriteObjects("findings", Findings, finding =>
         {
-            json.WriteStartObject();
             json.WriteString("check", finding.Check);
             json.WriteString("severity", finding.Severity == Severity.Error ? "error" : "warning");
             json.WriteString("what", finding.Message);
@@ -86,13 +85,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             if (finding.Fix.Length > 0)
                 json.WriteString("fix", finding.Fix);
             json.WriteString("cure", finding.Command);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("notChecked");
-        foreach (string gap in NotChecked)
-            json.WriteStringValue(gap);
-        json.WriteEndArray();
+        });
+        json.WriteStrings("notChecked", NotChecked);
     }
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) => finding with

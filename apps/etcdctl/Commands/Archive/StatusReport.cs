@@ -126,33 +126,26 @@ internal sealed class StatusReport
         };
     }
 
-    public string ToJson()
+    public string ToJson() => JsonOutput.Line(json =>
     {
-        using var text = new MemoryStream();
-        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("healthy", IsHealthy);
-            if (_isFenced || _isForked)
-                json.WriteBoolean(_isFenced ? "fenced" : "forked", value: true);
-            json.WriteString("url", _status.Url);
-            json.WriteNumber("timeline", _status.Timeline);
-            json.WriteString("writer", _status.Writer);
-            json.WriteBoolean("writerAsked", _hasAskedWriter);
-            json.WriteNumber("lagSeconds", _status.LagMs / 1000.0);
-            WriteMoments(json);
-            json.WriteNumber("bases", _status.Bases);
-            WriteTime(json, "lastBase", _status.LastBaseTime);
-            WriteProof(json);
-            if (RestoreSeconds is { } seconds)
-                json.WriteNumber("restoreSeconds", seconds);
-            if (_keepsSettings)
-                json.WriteBoolean("keepsCas", _keepsCas);
-            WriteProblems(json);
-            json.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
-    }
+        json.WriteBoolean("healthy", IsHealthy);
+        if (_isFenced || _isForked)
+            json.WriteBoolean(_isFenced ? "fenced" : "forked", value: true);
+        json.WriteString("url", _status.Url);
+        json.WriteNumber("timeline", _status.Timeline);
+        json.WriteString("writer", _status.Writer);
+        json.WriteBoolean("writerAsked", _hasAskedWriter);
+        json.WriteNumber("lagSeconds", _status.LagMs / 1000.0);
+        WriteMoments(json);
+        json.WriteNumber("bases", _status.Bases);
+        WriteTime(json, "lastBase", _status.LastBaseTime);
+        WriteProof(json);
+        if (RestoreSeconds is { } seconds)
+            json.WriteNumber("restoreSeconds", seconds);
+        if (_keepsSettings)
+            json.WriteBoolean("keepsCas", _keepsCas);
+        WriteProblems(json);
+    }, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
 
     private static string Duration(long milliseconds) =>
         GoDuration.Format(TimeSpan.FromMilliseconds(milliseconds < 10_000 ? milliseconds : milliseconds / 1000 * 1000));
@@ -200,15 +193,12 @@ internal sealed class StatusReport
             WriteMoment(json, "newest", _status.Spans[^1].ToTime, _status.Spans[^1].ToRevision);
             WriteMoment(json, "oldest", _status.Spans[0].FromTime, _status.Spans[0].FromRevision);
         }
-        json.WriteStartArray("gaps");
-        foreach ((ArchiveSpan before, ArchiveSpan after) in Gaps)
+        json.WriteObjects("gaps", Gaps, gap =>
         {
-            json.WriteStartObject();
+            (ArchiveSpan before, ArchiveSpan after) = gap;
             WriteMoment(json, "from", before.ToTime, before.ToRevision);
             WriteMoment(json, "to", after.FromTime, after.FromRevision);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
+        });
     }
 
     /// <summary>As in a new cluster, whose first proof is of an empty database.</summary>
@@ -229,21 +219,12 @@ internal sealed class StatusReport
         json.WriteEndObject();
     }
 
-    private void WriteProblems(Utf8JsonWriter json)
+    private void WriteProblems(Utf8JsonWriter json) => json.WriteObjects("problems", _problems, problem =>
     {
-        json.WriteStartArray("problems");
-        foreach (SharedProblem problem in _problems)
-        {
-            json.WriteStartObject();
-            json.WriteStartArray("members");
-            Array.ForEach(problem.Members, json.WriteStringValue);
-            json.WriteEndArray();
-            json.WriteString("message", problem.Message);
-            json.WriteString("fix", problem.Fix);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
+        json.WriteStrings("members", problem.Members);
+        json.WriteString("message", problem.Message);
+        json.WriteString("fix", problem.Fix);
+    });
 
     private sealed record SharedProblem(string[] Members, string Message, string Fix) : Problem(Message, Fix);
 }

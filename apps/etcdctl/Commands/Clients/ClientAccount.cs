@@ -2,6 +2,7 @@ using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
@@ -19,20 +20,13 @@ internal sealed record ClientAccount(ClientRole Role, IReadOnlyList<Permission> 
     {
         json.WriteStartObject();
         json.WriteString("name", Role.Client);
-        json.WriteStartArray("roles");
-        foreach (string role in OtherRoles.Prepend(Role.Name))
-            json.WriteStringValue(role);
-        json.WriteEndArray();
-        json.WriteStartArray("permissions");
-        foreach (Permission permission in Permissions)
+        json.WriteStrings("roles", OtherRoles.Prepend(Role.Name));
+        json.WriteObjects("permissions", Permissions, permission =>
         {
-            json.WriteStartObject();
             json.WriteString("type", TypeOf(permission));
             json.WriteBase64String("key", permission.Key.Span);
             json.WriteBase64String("range_end", permission.RangeEnd.Span);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
+        });
         json.WriteStartArray("keys");
         foreach (ClientKey key in keys)
         {

@@ -1,6 +1,4 @@
 using System.Net.Security;
-using System.Text;
-using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Doctor.Facts;
@@ -78,19 +76,6 @@ internal sealed class ClusterView : IDisposable
             AskAuthSwitch = async token => Client.HasLoggedIn ? true : await AuthSwitch.IsOnAsync(facts, Client, IsAnonymous, token),
         };
         return await survey.AskAsync(facts, _invocation.Interrupted);
-    }
-
-    /// <summary>One object on one line.</summary>
-    public static string ToJson(Action<Utf8JsonWriter> writeProperties)
-    {
-        using var text = new MemoryStream();
-        using (var json = new Utf8JsonWriter(text))
-        {
-            json.WriteStartObject();
-            writeProperties(json);
-            json.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
     }
 
     public void Dispose()

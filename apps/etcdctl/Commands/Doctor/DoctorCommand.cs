@@ -6,9 +6,9 @@ using Etcd.Doctor;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Moving;
 using Etcd.Doctor.Security;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcdctl.Cli;
-using static Etcdctl.Commands.Doctor.ClusterView;
 
 namespace Etcdctl.Commands.Doctor;
 
@@ -73,7 +73,7 @@ internal static class DoctorCommand
     {
         var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false, invocation.Globals.List("http-endpoints")));
         report = await report.WithAlarmsAsync(cluster.Client, invocation.Interrupted);
-        invocation.Report(() => MoveText.Of(report), () => ToJson(report.WriteTo));
+        invocation.Report(() => MoveText.Of(report), () => JsonOutput.Line(report.WriteTo));
         invocation.End(OutcomeOf(report.ActionCount, report.Gaps.Count));
     }
 
@@ -83,7 +83,7 @@ internal static class DoctorCommand
         var diagnosis = Diagnosis.Of(facts, OwnWords(invocation), SetupFolder.Holds(invocation.Globals.Text("cert")));
         string? open =
             await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
-        invocation.Report(() => ToText(diagnosis), () => ToJson(json =>
+        invocation.Report(() => ToText(diagnosis), () => JsonOutput.Line(json =>
         {
             diagnosis.WritePropertiesTo(json);
             if (open is not null)
@@ -106,7 +106,7 @@ internal static class DoctorCommand
     {
         SecurityFacts facts = await cluster.AskSecurityAsync();
         var report = SecurityReport.Of(facts, OwnWords(invocation), skipped);
-        invocation.Report(() => SecurityText.Of(report), () => ToJson(report.WriteTo));
+        invocation.Report(() => SecurityText.Of(report), () => JsonOutput.Line(report.WriteTo));
         invocation.End(OutcomeOf(report.Count(Outcome.Failed), report.Gaps.Count));
     }
 

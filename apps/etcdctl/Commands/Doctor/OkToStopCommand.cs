@@ -2,8 +2,8 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Stopping;
+using Etcd.Foundation;
 using Etcdctl.Cli;
-using static Etcdctl.Commands.Doctor.ClusterView;
 
 namespace Etcdctl.Commands.Doctor;
 
@@ -41,7 +41,7 @@ internal static class OkToStopCommand
         StopVerdict verdict = await survey.AskAsync(facts => [.. names.Select(name => Find(name, facts))], invocation.Interrupted);
         invocation.Report(
             () => TerminalText.Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n",
-            () => ToJson(json =>
+            () => JsonOutput.Line(json =>
             {
                 json.WriteBoolean("ok", verdict.IsOk);
                 json.WriteString("reason", verdict.Reason);

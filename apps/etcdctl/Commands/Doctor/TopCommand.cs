@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Doctor.Reading;
 using Etcd.Doctor.Traffic;
+using Etcd.Foundation;
 using Etcd.Protocol.Traffic;
 using Etcdctl.Cli;
 
@@ -54,7 +55,7 @@ internal static class TopCommand
                 throw new ExitException(ExitCode.Error, $"no member was counted. {string.Join("; ", Reasons(report))}{hint}");
             }
             invocation.ResultOutput().Write(
-                invocation.WritesJson ? ClusterView.ToJson(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
+                invocation.WritesJson ? JsonOutput.Line(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
             invocation.ResultOutput().Flush();
             foreach (string reason in Reasons(report))
                 invocation.Terminal.Error.WriteLine($"Warning: not counted: {reason}");

@@ -1,7 +1,7 @@
-using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Protocol.Encrypting;
 
 namespace Etcdctl.Commands.Encryption;
@@ -47,22 +47,12 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
     public string ToText(DateTimeOffset now) =>
         string.Concat(members.SelectMany(member => Describe(member, now)).Select(static line => line + "\n")) + WarningLines;
 
-    public string ToJson()
+    public string ToJson() => JsonOutput.Line(json =>
     {
-        using var text = new MemoryStream();
-        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("done", Outcome.Ending == Ending.Done);
-            json.WriteStartArray("members");
-            foreach (MemberEncryption member in members)
-                Write(json, member);
-            json.WriteEndArray();
-            WriteList(json, "warnings", Warnings);
-            json.WriteEndObject();
-        }
-        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
-    }
+        json.WriteBoolean("done", Outcome.Ending == Ending.Done);
+        json.WriteObjects("members", members, member => Write(json, member));
+        json.WriteStrings("warnings", Warnings);
+    }, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
 
     private static IEnumerable<string> Describe(MemberEncryption member, DateTimeOffset now)
     {
@@ -95,7 +85,6 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 
     private static void Write(Utf8JsonWriter json, MemberEncryption member)
     {
-        json.WriteStartObject();
         json.WriteString("name", member.Name);
         json.WriteString("id", $"{member.Id:x}");
         json.WriteString("state", member.State.ToString().ToLowerInvariant());
@@ -108,23 +97,14 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
             WriteUnlessEmpty("recoveryKey", status.RecoveryKeyName);
             json.WriteString("dataKey", status.DataKeyId);
             json.WriteString("dataKeyCreated", DateTimeOffset.FromUnixTimeMilliseconds(status.DataKeyCreated).UtcDateTime);
-            WriteList(json, "plainFiles", status.PlainFiles);
-            WriteList(json, "oldKeyFiles", status.OldKeyFiles);
+            json.WriteStrings("plainFiles", status.PlainFiles);
+            json.WriteStrings("oldKeyFiles", status.OldKeyFiles);
         }
-        json.WriteEndObject();
 
         void WriteUnlessEmpty(string name, string? value)
         {
             if (!string.IsNullOrEmpty(value))
                 json.WriteString(name, value);
         }
-    }
-
-    private static void WriteList(Utf8JsonWriter json, string name, IEnumerable<string> items)
-    {
-        json.WriteStartArray(name);
-        foreach (string item in items)
-            json.WriteStringValue(item);
-        json.WriteEndArray();
     }
 }

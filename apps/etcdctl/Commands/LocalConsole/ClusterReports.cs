@@ -4,6 +4,7 @@ using System.Net;
 using Etcd.Doctor.Reading;
 using Etcd.Doctor.Security;
 using Etcd.Doctor.Traffic;
+using Etcd.Foundation;
 using Etcd.Protocol.Traffic;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Doctor;
@@ -25,8 +26,8 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
         return request.Url!.AbsolutePath switch
         {
             "/console/data/security" => await CheckSecurityAsync(),
-            "/console/data/clients" => ClusterView.ToJson((await AskMetricsAsync()).WriteClients),
-            "/console/data/problems" => ClusterView.ToJson((await AskMetricsAsync()).WriteProblems),
+            "/console/data/clients" => JsonOutput.Line((await AskMetricsAsync()).WriteClients),
+            "/console/data/problems" => JsonOutput.Line((await AskMetricsAsync()).WriteProblems),
             "/console/data/top" => await CountAsync(request.QueryString),
             _ => null,
         };
@@ -35,7 +36,7 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
     private async Task<string> CheckSecurityAsync()
     {
         using var cluster = new ClusterView(invocation, settings: settings);
-        return ClusterView.ToJson(SecurityReport.Of(await cluster.AskSecurityAsync(), ["etcdctl"], skipped: []).WriteTo);
+        return JsonOutput.Line(SecurityReport.Of(await cluster.AskSecurityAsync(), ["etcdctl"], skipped: []).WriteTo);
     }
 
     private async Task<RootMetrics> AskMetricsAsync()
@@ -60,7 +61,7 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
             await cluster.FindMembersAsync(),
             (member, token) => cluster.Client.Maintenance.TopAsync(member.Endpoint, request, token),
             invocation.Interrupted);
-        return ClusterView.ToJson(new TrafficReport(request, replies, MostRows).WriteTo);
+        return JsonOutput.Line(new TrafficReport(request, replies, MostRows).WriteTo);
     }
 
     private static int NumberOf(string? text) =>

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
+using Etcd.Foundation;
 using Etcd.Server.Choosing;
 
 namespace Etcd.Peer.Wire;
@@ -11,26 +11,19 @@ internal static class FitnessJson
     /// <summary>Longer times are cut to this, so that no sum of them overflows.</summary>
     private const long MostMicroseconds = 3600L * 1_000_000;
 
-    public static ReadOnlyMemory<byte> Encode(Fitness fitness)
+    public static ReadOnlyMemory<byte> Encode(Fitness fitness) => JsonOutput.Object(json =>
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(bytes))
-        {
-            json.WriteStartObject();
-            json.WriteNumber("priority", fitness.Priority);
-            json.WriteBoolean("mayLead", fitness.MayLead);
-            json.WriteNumber("disk", (long)fitness.Disk.TotalMicroseconds);
-            json.WriteNumber("cpu", (long)fitness.Cpu.TotalMicroseconds);
-            if (fitness.Millicores is { } limit)
-                json.WriteNumber("millicores", limit);
-            json.WriteStartObject("roundTrips");
-            foreach ((ulong id, TimeSpan time) in fitness.RoundTrips)
-                json.WriteNumber($"{id:x}", (long)time.TotalMicroseconds);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
-        return bytes.WrittenMemory;
-    }
+        json.WriteNumber("priority", fitness.Priority);
+        json.WriteBoolean("mayLead", fitness.MayLead);
+        json.WriteNumber("disk", (long)fitness.Disk.TotalMicroseconds);
+        json.WriteNumber("cpu", (long)fitness.Cpu.TotalMicroseconds);
+        if (fitness.Millicores is { } limit)
+            json.WriteNumber("millicores", limit);
+        json.WriteStartObject("roundTrips");
+        foreach ((ulong id, TimeSpan time) in fitness.RoundTrips)
+            json.WriteNumber($"{id:x}", (long)time.TotalMicroseconds);
+        json.WriteEndObject();
+    });
 
     /// <exception cref="FormatException">The JSON has another shape.</exception>
     /// <exception cref="InvalidOperationException">The same.</exception>

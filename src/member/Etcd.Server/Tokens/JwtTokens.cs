@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
@@ -65,10 +65,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions,
 
     public override string Sign(string userName, ulong authRevision, ByteString? passwordHash = null, string? session = null)
     {
-        var payload = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(payload))
+        ReadOnlyMemory<byte> payload = JsonOutput.Object(writer =>
         {
-            writer.WriteStartObject();
             writer.WriteNumber("exp", (clock.GetUtcNow() + ttl).ToUnixTimeSeconds());
             if (passwordHash is not null)
                 writer.WriteString("etcd-login", DigestOf(passwordHash));
@@ -76,9 +74,8 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, SimpleTokens sessions,
                 writer.WriteString("etcd-session", session);
             writer.WriteNumber("revision", authRevision);
             writer.WriteString("username", userName);
-            writer.WriteEndObject();
-        }
-        string signed = $"{_header}.{Base64Url.EncodeToString(payload.WrittenSpan)}";
+        });
+        string signed = $"{_header}.{Base64Url.EncodeToString(payload.Span)}";
         return $"{signed}.{Base64Url.EncodeToString(key.Sign(Encoding.ASCII.GetBytes(signed)))}";
     }
 

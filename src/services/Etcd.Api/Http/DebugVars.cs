@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Etcd.Api.Pipeline;
+using Etcd.Foundation;
 using Etcd.Foundation.Metrics;
 using Etcd.Protocol.Errors;
 using Etcd.Raft;
@@ -30,10 +31,7 @@ internal sealed class DebugVars(IMember member, Callers callers, IReadOnlyList<s
     {
         using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true });
         json.WriteStartObject();
-        json.WriteStartArray("cmdline");
-        foreach (string argument in arguments)
-            json.WriteStringValue(argument);
-        json.WriteEndArray();
+        json.WriteStrings("cmdline", arguments);
         json.WriteNumber("file_descriptor_limit", ProcessMetrics.FileLimit);
         WriteMemory(json);
         WriteRaft(json, raft);

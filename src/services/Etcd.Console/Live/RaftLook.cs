@@ -1,7 +1,6 @@
-using System.Buffers;
 using System.Globalization;
-using System.Text.Json;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Raft;
 using Etcd.Server;
@@ -37,46 +36,35 @@ internal sealed class RaftLook(IMember member, ClusterAsker asker)
         }
     }
 
-    private static byte[] Write(MemberFacts[] members, RaftFacts?[] views, RaftFacts? leader)
+    private static byte[] Write(MemberFacts[] members, RaftFacts?[] views, RaftFacts? leader) => JsonAnswer.Event(json =>
     {
-        var output = new ArrayBufferWriter<byte>(2048);
-        output.Write("data: "u8);
-        using (var json = new Utf8JsonWriter(output))
+        json.WriteString("leader", Hex(leader?.Id ?? 0));
+        json.WriteNumber("term", leader?.Term ?? views.Max(static view => view?.Term ?? 0));
+        json.WriteObjects("members", members.Zip(views), pair =>
         {
-            json.WriteStartObject();
-            json.WriteString("leader", Hex(leader?.Id ?? 0));
-            json.WriteNumber("term", leader?.Term ?? views.Max(static view => view?.Term ?? 0));
-            json.WriteStartArray("members");
-            foreach ((MemberFacts member, RaftFacts? view) in members.Zip(views))
+            (MemberFacts member, RaftFacts? view) = pair;
+            json.WriteString("id", Hex(member.Id));
+            json.WriteString("name", member.Title);
+            json.WriteBoolean("learner", member.IsLearner);
+            if (view is not null)
             {
-                json.WriteStartObject();
-                json.WriteString("id", Hex(member.Id));
-                json.WriteString("name", member.Title);
-                json.WriteBoolean("learner", member.IsLearner);
-                if (view is not null)
-                {
-                    json.WriteString("role", view.Role);
-                    json.WriteNumber("term", view.Term);
-                    json.WriteString("vote", Hex(view.VotedFor));
-                    json.WriteNumber("committed", view.CommittedIndex);
-                    json.WriteNumber("applied", view.AppliedIndex);
-                }
-                if (leader?.Followers.FirstOrDefault(follower => follower.Id == member.Id) is { } follower)
-                {
-                    json.WriteNumber("stored", follower.StoredIndex);
-                    // A leader has appended whatever it has sent to anybody.
-                    ulong next = member.Id == leader.Id ? leader.Followers.Max(static one => one.NextIndex) : follower.Sending == "Replicate" ? follower.NextIndex : 0;
-                    json.WriteNumber("appended", Math.Max(next, 1) - 1);
-                    json.WriteString("sending", follower.Sending);
-                }
-                json.WriteEndObject();
+                json.WriteString("role", view.Role);
+                json.WriteNumber("term", view.Term);
+                json.WriteString("vote", Hex(view.VotedFor));
+                json.WriteNumber("committed", view.CommittedIndex);
+                json.WriteNumber("applied", view.AppliedIndex);
             }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-        output.Write("\n\n"u8);
-        return output.WrittenSpan.ToArray();
-    }
+            if (leader?.Followers.FirstOrDefault(follower => follower.Id == member.Id) is { } follower)
+            {
+                json.WriteNumber("stored", follower.StoredIndex);
+                // A leader has appended whatever it has sent to anybody.
+                ulong next = member.Id == leader.Id ? leader.Followers.Max(static one => one.NextIndex)
+                    : follower.Sending == "Replicate" ? follower.NextIndex : 0;
+                json.WriteNumber("appended", Math.Max(next, 1) - 1);
+                json.WriteString("sending", follower.Sending);
+            }
+        });
+    });
 
     private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Etcd.Doctor;
@@ -11,55 +10,43 @@ namespace Etcd.Console.Live;
 internal static class Snapshot
 {
     public static byte[] Write(
-        ClusterAsker asker, string name, ClusterFacts facts, Diagnosis diagnosis, ClusterRates rates, IEnumerable<HistoryPoint> history)
+        ClusterAsker asker, string name, ClusterFacts facts, Diagnosis diagnosis, ClusterRates rates,
+        IEnumerable<HistoryPoint> history) => JsonAnswer.Event(json =>
     {
-        var output = new ArrayBufferWriter<byte>(8192);
-        output.Write("data: "u8);
-        using (var json = new Utf8JsonWriter(output))
+        json.WriteNumber("at", facts.AskedAt.ToUnixTimeMilliseconds());
+        json.WriteString("cluster", Hex(asker.ClusterId));
+        json.WriteString("name", name);
+        json.WriteString("asked", Hex(asker.MemberId));
+        json.WritePropertyName("diagnosis");
+        diagnosis.WriteTo(json);
+        Safeguard[] safeguards = [Safeguards.Authentication(facts, asker.IsAuthEnabled), .. Safeguards.Of(facts, diagnosis.Findings)];
+        json.WriteObjects("safeguards", safeguards, safeguard =>
         {
-            json.WriteStartObject();
-            json.WriteNumber("at", facts.AskedAt.ToUnixTimeMilliseconds());
-            json.WriteString("cluster", Hex(asker.ClusterId));
-            json.WriteString("name", name);
-            json.WriteString("asked", Hex(asker.MemberId));
-            json.WritePropertyName("diagnosis");
-            diagnosis.WriteTo(json);
-            Safeguard[] safeguards = [Safeguards.Authentication(facts, asker.IsAuthEnabled), .. Safeguards.Of(facts, diagnosis.Findings)];
-            json.WriteObjects("safeguards", safeguards, safeguard =>
-            {
-                json.WriteString("name", safeguard.Name);
-                json.WriteString("state", safeguard.State.ToString().ToLowerInvariant());
-                json.WriteString("seen", safeguard.Seen);
-            });
-            json.WriteStartArray("members");
-            ulong leader = facts.Leader?.Id ?? 0;
-            foreach (MemberFacts member in facts.Members)
-                WriteMember(json, member, leader, facts.EntriesBehind(member), rates);
+            json.WriteString("name", safeguard.Name);
+            json.WriteString("state", safeguard.State.ToString().ToLowerInvariant());
+            json.WriteString("seen", safeguard.Seen);
+        });
+        ulong leader = facts.Leader?.Id ?? 0;
+        json.WriteObjects("members", facts.Members, member => WriteMember(json, member, leader, facts.EntriesBehind(member), rates));
+        // Times and columns: a fifth of the bytes that an object per second would need.
+        json.WriteStartArray("history");
+        foreach (HistoryPoint point in history)
+        {
+            json.WriteStartArray();
+            json.WriteNumberValue(point.At.ToUnixTimeSeconds());
+            json.WriteNumberValue(Math.Round(point.Requests, 1));
+            WriteMilliseconds(json, point.Latency);
+            WriteMilliseconds(json, point.Sync);
             json.WriteEndArray();
-            // Times and columns: a fifth of the bytes that an object per second would need.
-            json.WriteStartArray("history");
-            foreach (HistoryPoint point in history)
-            {
-                json.WriteStartArray();
-                json.WriteNumberValue(point.At.ToUnixTimeSeconds());
-                json.WriteNumberValue(Math.Round(point.Requests, 1));
-                WriteMilliseconds(json, point.Latency);
-                WriteMilliseconds(json, point.Sync);
-                json.WriteEndArray();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
         }
-        output.Write("\n\n"u8);
-        return output.WrittenSpan.ToArray();
-    }
+        json.WriteEndArray();
+    });
 
     private static double StateFigure(MemberFacts member, string metric) =>
         member.Metrics.All(metric).Where(static sample => sample.Label("use") == "state").Sum(static sample => sample.Value);
 
     private static void WriteMember(Utf8JsonWriter json, MemberFacts member, ulong leader, ulong behind, ClusterRates rates)
     {
-        json.WriteStartObject();
         json.WriteString("id", Hex(member.Id));
         json.WriteString("name", member.Name);
         json.WriteString("url", member.Endpoint);
@@ -87,18 +74,13 @@ internal static class Snapshot
             json.WriteNumber("stateLimitBytes", limit);
             json.WriteEndObject();
         }
-        json.WriteStartArray("certificates");
-        foreach (CertificateFacts certificate in member.Certificates)
+        json.WriteObjects("certificates", member.Certificates, certificate =>
         {
-            json.WriteStartObject();
             json.WriteString("use", certificate.Use);
             json.WriteString("subject", certificate.Subject);
             json.WriteNumber("until", certificate.NotAfter.ToUnixTimeMilliseconds());
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
+        });
         json.WriteNumber("keys", member.Metrics.Sum("etcd_debugging_mvcc_keys_total"));
-        json.WriteEndObject();
     }
 
     private static void WriteMilliseconds(Utf8JsonWriter json, double? seconds)

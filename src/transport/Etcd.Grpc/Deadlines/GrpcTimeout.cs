@@ -6,7 +6,6 @@ namespace Etcd.Grpc;
 public static class GrpcTimeout
 {
     private const int MaxDigits = 8;
-    private const long MaxValue = 99_999_999;
 
     /// <summary>Reads a header value.</summary>
     /// <param name="value">1 to 8 digits, then one unit: H, M, S, m (ms), u (µs) or n (ns).</param>
@@ -36,26 +35,6 @@ public static class GrpcTimeout
         // 99999999 hours is 3.6e18 ticks: it fits, so nothing saturates here.
         timeout = TimeSpan.FromTicks((long)Math.Ceiling(number * ticksPerUnit));
         return true;
-    }
-
-    /// <summary>Writes a header value, rounded up and in the finest unit that fits 8 digits; a past deadline is <c>0n</c>.</summary>
-    public static string Format(TimeSpan timeout)
-    {
-        if (timeout <= TimeSpan.Zero)
-            return "0n";
-        long ticks = timeout.Ticks;
-        // 100 ns per tick: nanoseconds have 8 digits only below 0.1 s.
-        if (ticks <= MaxValue / 100)
-            return string.Create(CultureInfo.InvariantCulture, $"{ticks * 100}n");
-        ReadOnlySpan<char> units = ['u', 'm', 'S', 'M', 'H'];
-        foreach (char unit in units)
-        {
-            long ticksPerUnit = (long)TicksPerUnit(unit);
-            long number = (ticks / ticksPerUnit) + (ticks % ticksPerUnit == 0 ? 0 : 1);
-            if (number <= MaxValue)
-                return string.Create(CultureInfo.InvariantCulture, $"{number}{unit}");
-        }
-        return string.Create(CultureInfo.InvariantCulture, $"{MaxValue}H");
     }
 
     private static double TicksPerUnit(char unit) => unit switch

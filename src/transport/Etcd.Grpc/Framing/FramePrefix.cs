@@ -33,16 +33,16 @@ public readonly record struct FramePrefix(byte Format, uint MessageBytes)
     }
 
     /// <summary>Writes the prefix of an uncompressed message.</summary>
-    public static void Write(Span<byte> destination, int messageBytes, bool compressed = false)
+    public static void Write(Span<byte> destination, int messageBytes)
     {
-        destination[0] = compressed ? (byte)1 : (byte)0;
+        destination[0] = 0;
         BinaryPrimitives.WriteUInt32BigEndian(destination[1..], (uint)messageBytes);
     }
 
     /// <summary>Writes the prefix of a message of which exactly <paramref name="messageBytes"/> bytes will follow.</summary>
-    public static void Write(IBufferWriter<byte> output, int messageBytes, bool compressed = false)
+    public static void Write(IBufferWriter<byte> output, int messageBytes)
     {
-        Write(output.GetSpan(Size), messageBytes, compressed);
+        Write(output.GetSpan(Size), messageBytes);
         output.Advance(Size);
     }
 

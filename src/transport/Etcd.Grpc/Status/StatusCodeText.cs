@@ -22,13 +22,4 @@ public static class StatusCodeText
 
     /// <summary>Go's name, e.g. <c>OK</c>, <c>DeadlineExceeded</c>, or <c>Code(99)</c> for an unknown number.</summary>
     public static string Name(StatusCode code) => (uint)code < (uint)s_names.Length ? s_names[(int)code] : $"Code({(int)code})";
-
-    /// <summary>Reads a <c>grpc-status</c> header.</summary>
-    /// <returns>False if it is not a number, or a negative one; the call then counts as <see cref="StatusCode.Unknown"/>.</returns>
-    public static bool TryParse(ReadOnlySpan<char> digits, out StatusCode code)
-    {
-        bool parsed = int.TryParse(digits, System.Globalization.NumberStyles.None, provider: null, out int number);
-        code = (StatusCode)number;
-        return parsed;
-    }
 }

@@ -26,28 +26,4 @@ public static class StatusMessage
         }
         return encoded.ToString();
     }
-
-    /// <summary>Decodes <c>%XX</c>. An invalid escape stays as it is, because a malformed text must not hide the error.</summary>
-    public static string Decode(string encoded)
-    {
-        int firstPercent = encoded.IndexOf('%');
-        if (firstPercent < 0)
-            return encoded;
-        var decoded = new ArrayBufferWriter<byte>(encoded.Length);
-        ReadOnlySpan<char> rest = encoded;
-        while (!rest.IsEmpty)
-        {
-            if (rest[0] == '%' && rest.Length >= 3 && byte.TryParse(rest[1..3], System.Globalization.NumberStyles.AllowHexSpecifier, provider: null, out byte unit))
-            {
-                decoded.Write([unit]);
-                rest = rest[3..];
-                continue;
-            }
-            int next = rest[1..].IndexOf('%');
-            int plainLength = next < 0 ? rest.Length : next + 1;
-            Encoding.UTF8.GetBytes(rest[..plainLength], decoded);
-            rest = rest[plainLength..];
-        }
-        return Encoding.UTF8.GetString(decoded.WrittenSpan);
-    }
 }

@@ -3,7 +3,6 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
-using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -111,7 +110,9 @@ public sealed class ApiServer : IAsyncDisposable
         };
         request.Content.Headers.ContentType = new("application/grpc");
         using HttpResponseMessage response = await Http.SendAsync(request);
-        return (response.Headers.GetValues("grpc-status").Single(), StatusMessage.Decode(response.Headers.GetValues("grpc-message").Single()));
+        return (
+            response.Headers.GetValues("grpc-status").Single(),
+            Uri.UnescapeDataString(response.Headers.GetValues("grpc-message").Single()));
     }
 
     public async ValueTask DisposeAsync()

@@ -27,7 +27,7 @@ internal sealed record Reply(HttpStatusCode HttpStatus, StatusCode Code, string 
         bool isTrailersOnly = response.Headers.Contains("grpc-status");
         HttpHeaders status = isTrailersOnly ? response.Headers : response.TrailingHeaders;
         Assert.True(status.TryGetValues("grpc-status", out IEnumerable<string>? code), "no grpc-status");
-        string message = status.TryGetValues("grpc-message", out IEnumerable<string>? text) ? StatusMessage.Decode(text.Single()) : "";
+        string message = status.TryGetValues("grpc-message", out IEnumerable<string>? text) ? Uri.UnescapeDataString(text.Single()) : "";
         return new Reply(response.StatusCode, (StatusCode)int.Parse(code.Single()), message, bytes, isTrailersOnly);
     }
 

@@ -31,28 +31,4 @@ public sealed class GrpcTimeoutTests
         Assert.False(GrpcTimeout.TryParse(value, out _, out string problem));
         Assert.Equal(expected, problem);
     }
-
-    [Theory]
-    [InlineData(0, "0n")]
-    [InlineData(-5, "0n")]
-    [InlineData(1, "100n")]
-    [InlineData(50_000_000, "5000000u")]
-    [InlineData(999_999_990, "99999999u")]
-    [InlineData(999_999_991, "100000m")]
-    [InlineData(long.MaxValue, "99999999H")]
-    public void Format_Timeout_UsesFinestUnitOfEightDigits(long ticks, string expected) =>
-        Assert.Equal(expected, GrpcTimeout.Format(TimeSpan.FromTicks(ticks)));
-
-    [Fact]
-    public void Format_AnyTimeout_NeverComesBackShorter()
-    {
-        const int Seed = 20_250_101;
-        var random = new Random(Seed);
-        for (int i = 0; i < 2_000; i++)
-        {
-            long ticks = random.NextInt64(1, 1L << random.Next(2, 55));
-            Assert.True(GrpcTimeout.TryParse(GrpcTimeout.Format(TimeSpan.FromTicks(ticks)), out TimeSpan back, out _), $"seed {Seed}, ticks {ticks}");
-            Assert.True(back.Ticks >= ticks, $"seed {Seed}, ticks {ticks}, back {back.Ticks}");
-        }
-    }
 }

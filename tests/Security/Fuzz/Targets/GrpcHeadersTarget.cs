@@ -11,7 +11,7 @@ internal sealed class GrpcHeadersTarget : FuzzTarget
     public override bool Accepts(byte[] input)
     {
         string text = Encoding.Latin1.GetString(input);
-        StatusMessage.Encode(StatusMessage.Decode(text));
+        StatusMessage.Encode(Uri.UnescapeDataString(text));
         bool isBinary = MetadataEntry.TryDecodeBinary(text, out _);
         if (!GrpcTimeout.TryParse(text, out TimeSpan timeout, out string problem))
             return problem.Length > 0 ? isBinary : throw new InvalidOperationException("refused without a reason");

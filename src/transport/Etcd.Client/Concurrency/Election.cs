@@ -23,10 +23,6 @@ internal sealed class Election(EtcdClient client, string name)
     /// <summary>Header of the last response that changed the state of this object.</summary>
     public ResponseHeader? Header { get; private set; }
 
-    /// <summary>Continues a leadership that was won earlier, from its key and revision.</summary>
-    public static Election Resume(Session session, string name, ByteString key, long revision) =>
-        new(session.Client, name) { _session = session, Key = key, Revision = revision };
-
     /// <summary>Waits to become leader.</summary>
     /// <exception cref="OperationCanceledException">Cancelled. The candidate has left the election.</exception>
     /// <exception cref="SessionExpiredException">The session's lease ended while waiting.</exception>
@@ -57,10 +53,6 @@ internal sealed class Election(EtcdClient client, string name)
         }
     }
 
-    /// <inheritdoc cref="CampaignAsync(Session, ByteString, CancellationToken)"/>
-    public Task CampaignAsync(Session session, string value, CancellationToken cancellationToken = default) =>
-        CampaignAsync(session, ByteString.CopyFromUtf8(value), cancellationToken);
-
     /// <summary>Changes the leader's value without a new election.</summary>
     /// <exception cref="EtcdClientException"><see cref="EtcdError.ElectionNotLeader"/>, also when the session's lease ends before an
     /// answer.</exception>
@@ -80,9 +72,6 @@ internal sealed class Election(EtcdClient client, string name)
         Header = response.Header;
     }
 
-    /// <inheritdoc cref="ProclaimAsync(ByteString, CancellationToken)"/>
-    public Task ProclaimAsync(string value, CancellationToken cancellationToken = default) => ProclaimAsync(ByteString.CopyFromUtf8(value), cancellationToken);
-
     /// <summary>Gives up the leadership, or leaves the election. Waits no longer than the session's lease lasts, because the leadership ends with the
     /// lease.</summary>
     public async Task ResignAsync(CancellationToken cancellationToken = default)
@@ -94,14 +83,6 @@ internal sealed class Election(EtcdClient client, string name)
         Header = response?.Header ?? Header;
         Key = ByteString.Empty;
         _session = null;
-    }
-
-    /// <summary>The current leader's key and value, with the response's header.</summary>
-    /// <exception cref="EtcdClientException"><see cref="EtcdError.ElectionNoLeader"/></exception>
-    public async Task<RangeResponse> LeaderAsync(CancellationToken cancellationToken = default)
-    {
-        RangeResponse response = await FirstAsync(cancellationToken).ConfigureAwait(false);
-        return response.Kvs.Count > 0 ? response : throw new EtcdClientException(EtcdError.ElectionNoLeader);
     }
 
     /// <summary>The current leader, then each new leader and each new value, until cancelled.</summary>

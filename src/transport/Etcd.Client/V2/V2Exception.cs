@@ -23,31 +23,3 @@ internal sealed class V2ClusterException(IReadOnlyList<V2EndpointException> fail
 
     public override bool IsUnreachable => Failures.All(static failure => failure.IsUnreachable);
 }
-
-/// <summary>The store refused an operation on a key.</summary>
-/// <param name="code">The v2 API's error code, e.g. 100.</param>
-/// <param name="description">What the code means, e.g. <c>Key not found</c>.</param>
-/// <param name="reason">What the error refers to, usually the key.</param>
-/// <param name="index">The store's index at that moment; 0 if the request did not reach the store.</param>
-internal sealed class V2KeysException(int code, string description, string reason, ulong index) : V2Exception($"{code}: {description} ({reason}) [{index}]")
-{
-    /// <summary>The key does not exist.</summary>
-    public const int KeyNotFound = 100;
-
-    /// <summary>A condition did not hold.</summary>
-    public const int CompareFailed = 101;
-
-    /// <summary>The key exists already.</summary>
-    public const int KeyExists = 105;
-
-    /// <summary>A watch asked for an event older than the last thousand.</summary>
-    public const int HistoryCleared = 401;
-
-    public int Code { get; } = code;
-
-    public string Description { get; } = description;
-
-    public string Reason { get; } = reason;
-
-    public ulong Index { get; } = index;
-}

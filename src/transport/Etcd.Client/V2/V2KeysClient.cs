@@ -4,7 +4,7 @@ using System.Net;
 namespace Etcd.Client.V2;
 
 /// <summary>Keys and directories of the v2 store.</summary>
-/// <remarks>Keys are paths; the leading slash may be left out. An error of the store is a <see cref="V2KeysException"/>.</remarks>
+/// <remarks>Keys are paths; the leading slash may be left out. An error of the store is a <see cref="V2Exception"/>.</remarks>
 internal sealed class V2KeysClient
 {
     private const string Root = "/v2/keys";
@@ -84,7 +84,7 @@ internal sealed class V2KeysClient
         KeyRefusal refusal = answer.Read(V2Json.Default.KeyRefusal);
         throw refusal.ErrorCode == 0
             ? V2Answer.NotEtcd()
-            : new V2KeysException(refusal.ErrorCode, refusal.Message, refusal.Cause, refusal.Index);
+            : new V2Exception($"{refusal.ErrorCode}: {refusal.Message} ({refusal.Cause}) [{refusal.Index}]");
     }
 
     private static V2Exception EmptyBody() => new("client: response body is empty");

@@ -2,7 +2,7 @@ namespace Etcd.Client.V2;
 
 /// <summary>Reads the events of a key one after the other, without missing any.</summary>
 /// <remarks>Not thread-safe. The server keeps the last thousand events. A watch that needs older ones fails with
-/// <see cref="V2KeysException.HistoryCleared"/>.</remarks>
+/// the v2 API's error 401.</remarks>
 internal sealed class V2Watcher
 {
     private readonly V2KeysClient _keys;

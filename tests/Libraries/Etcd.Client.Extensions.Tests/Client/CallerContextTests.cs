@@ -2,6 +2,7 @@ using Etcd.Client.V2;
 using Etcd.Protocol.Rpc;
 using Etcd.Testing;
 using Etcd.TestKit;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.Extensions.Caching.Distributed;
@@ -82,7 +83,7 @@ public sealed class CallerContextTests(SharedServer server)
         IEtcdLock held = await _ui.Call(() => client.LockAsync(_key));
         await _ui.Call(() => held.DisposeAsync().AsTask());
         Session session = await _ui.Call(() => Session.StartAsync(client, ttlSeconds: 3600));
-        await _ui.Call(() => election.CampaignAsync(session, "me"));
+        await _ui.Call(() => election.CampaignAsync(session, ByteString.Empty));
         await ReadOneAsync(election.ObserveAsync());
         await ReadOneAsync(client.Lease.KeepAliveAsync(session.LeaseId));
         await _ui.Call(() => session.DisposeAsync().AsTask());

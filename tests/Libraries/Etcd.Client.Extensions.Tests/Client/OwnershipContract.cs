@@ -1,3 +1,4 @@
+using Etcd.Protocol.Rpc;
 using Etcd.TestKit.Fakes;
 using static Etcd.Client.Extensions.Tests.Client.Waiting;
 
@@ -150,7 +151,8 @@ public abstract class OwnershipContract(ClassServer server) : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leading);
         Term second = await _work.NextAsync();
         Assert.Equal("second", await _client.GetLeaderAsync(_name, Cancellation));
-        Assert.Equal("second", (await new Election(_client, _name).LeaderAsync(Cancellation)).Kvs[0].ValueAsString());
+        RangeResponse leader = await new Election(_client, _name).ObserveAsync(Cancellation).FirstAsync(Cancellation);
+        Assert.Equal("second", leader.Kvs[0].ValueAsString());
         second.End.SetResult();
         await next.Soon();
     }

@@ -102,8 +102,6 @@ public class ConcurrencyTests(RealEtcdFixture fixture)
         await using Session two = await Session.StartAsync(client, ttlSeconds: 30, Cancelled);
         var first = new Election(client, "election/two");
         var second = new Election(client, "election/two");
-        EtcdClientException nobody = await Assert.ThrowsAsync<EtcdClientException>(() => first.LeaderAsync(Cancelled));
-        Assert.True(nobody.Is(EtcdError.ElectionNoLeader));
         await using IAsyncEnumerator<RangeResponse> observed = new Election(client, "election/two").ObserveAsync(Cancelled).GetAsyncEnumerator(Cancelled);
 
         await first.CampaignAsync(one, Text("one"), Cancelled);
@@ -116,7 +114,7 @@ public class ConcurrencyTests(RealEtcdFixture fixture)
         await campaigning;
 
         Assert.Equal("two", await NextLeaderAsync(observed, "two"));
-        Assert.Equal("two", (await first.LeaderAsync(Cancelled)).Kvs[0].Value.ToStringUtf8());
+        Assert.Equal("two", (await first.ObserveAsync(Cancelled).FirstAsync(Cancelled)).Kvs[0].Value.ToStringUtf8());
         EtcdClientException lost = await Assert.ThrowsAsync<EtcdClientException>(() => first.ProclaimAsync(Text("late"), Cancelled));
         Assert.True(lost.Is(EtcdError.ElectionNotLeader));
     }

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.TestKit.Fakes;
+using Google.Protobuf;
 using Core = Grpc.Core;
 
 namespace Etcd.Client.Tests.Real;
@@ -65,7 +66,7 @@ public class LockLossTests(RealEtcdFixture fixture)
         await (use switch
         {
             "lock" => new EtcdMutex(session, "loss/lock").LockAsync(Cancelled),
-            "election" => new Election(client, "loss/election").CampaignAsync(session, "", Cancelled),
+            "election" => new Election(client, "loss/election").CampaignAsync(session, ByteString.Empty, Cancelled),
             _ => session.PutAsync("loss/key", "", Cancelled),
         });
 

@@ -87,7 +87,10 @@ public sealed class RestoredServerTests : IDisposable
         await Task.WhenAll(earlier.Select(static mutex => mutex.LockAsync(Cancelled)));
         Task<IEtcdLock> locking = client.LockAsync("lock", new LockOptions { TimeToLive = TimeSpan.FromHours(1) }, Cancelled);
         Task[] waiting =
-            [new EtcdMutex(second, "mutex").LockAsync(Cancelled), new Election(client, "election").CampaignAsync(third, "me", Cancelled)];
+        [
+            new EtcdMutex(second, "mutex").LockAsync(Cancelled),
+            new Election(client, "election").CampaignAsync(third, ByteString.Empty, Cancelled),
+        ];
         await WipedServerTests.WaitForWatchersAsync(server, 6);
         await BackUpAsync(server);
         await Task.WhenAll(earlier.Select(static mutex => mutex.UnlockAsync(Cancelled)));

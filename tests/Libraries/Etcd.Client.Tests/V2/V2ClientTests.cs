@@ -43,8 +43,8 @@ public sealed class V2ClientTests
         Assert.Equal("dial tcp 127.0.0.1:1: connect: connection refused", failure.Message);
         // The caller may try again, and then it is the next one's turn.
         Assert.Equal("create", (await client.Keys.SetAsync("once", "1", create, Cancelled)).Action);
-        V2KeysException refusal = await Assert.ThrowsAsync<V2KeysException>(() => client.Keys.SetAsync("once", "1", create, Cancelled));
-        Assert.Equal((V2KeysException.KeyExists, "Key already exists", "/once"), (refusal.Code, refusal.Description, refusal.Reason));
+        V2Exception refusal = await Assert.ThrowsAsync<V2Exception>(() => client.Keys.SetAsync("once", "1", create, Cancelled));
+        Assert.StartsWith("105: Key already exists (/once) [", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

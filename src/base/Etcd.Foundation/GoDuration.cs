@@ -17,8 +17,6 @@ public readonly record struct GoDuration(long Nanoseconds)
 
     public static GoDuration FromHours(long hours) => new(hours * NanosecondsPerHour);
 
-    public static GoDuration FromSeconds(long seconds) => new(checked(seconds * NanosecondsPerSecond));
-
     /// <summary>Longer spans than Go can hold become the longest one, as Go's own subtraction of times has it.</summary>
     public static GoDuration From(TimeSpan span) => new(span.Ticks switch
     {

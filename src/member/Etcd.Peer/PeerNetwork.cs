@@ -83,6 +83,7 @@ public sealed class PeerNetwork : IPeerNetwork
         _log.Info("added remote peer", ("local-member-id", context.LocalId), ("remote-peer-id", NetworkContext.Hex(memberId)), ("remote-peer-urls", peerUrls));
     }
 
+    /// <summary>A member that the log has not confirmed yet: requests can be posted to it, streams are not opened.</summary>
     public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls)
     {
         NetworkContext context = Started();

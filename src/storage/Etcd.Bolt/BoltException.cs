@@ -7,9 +7,6 @@ public sealed class BoltException : Exception
     internal BoltException(BoltError error)
         : base(TextOf(error)) => Error = error;
 
-    internal BoltException(BoltError error, Exception cause)
-        : base($"{TextOf(error)}: {cause.Message}", cause) => Error = error;
-
     public BoltError Error { get; }
 
     private static string TextOf(BoltError error) => error switch

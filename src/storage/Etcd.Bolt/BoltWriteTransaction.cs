@@ -38,9 +38,6 @@ public sealed class BoltWriteTransaction : IDisposable
     /// <inheritdoc cref="BoltWriteBucket.DeleteBucket"/>
     public void DeleteBucket(ReadOnlySpan<byte> name) => _root.DeleteBucket(name);
 
-    /// <summary>A cursor over the names of the top-level buckets.</summary>
-    public BoltCursor Cursor() => _root.Cursor();
-
     /// <summary>Makes all changes durable and visible.</summary>
     /// <exception cref="IOException">The disk refused. If it was full while data was written, the database goes on from its
     /// old state; if a sync failed it refuses every later write transaction.</exception>

@@ -13,9 +13,7 @@ public static class PkiReason
     // Certificate
     public const int SelfSigned = 100;
     public const int VerifyFailed = 200;
-    public const int NotAuthorizedToSign = 210;
     public const int Expired = 211;
-    public const int CaConstraintViolated = 213;
     public const int IncompatibleUsage = 214;
     public const int UnknownAuthority = 220;
     public const int BadRequest = 300;

@@ -108,16 +108,6 @@ public sealed class PrivateKey : IDisposable
     /// <summary>For a key that goes to a client: Java reads no other form.</summary>
     public string ToPkcs8Pem() => PemItem.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey());
 
-    /// <summary>The certificate together with this key, usable for TLS.</summary>
-    /// <exception cref="PkiException">The key is Ed25519 or ML-DSA, which the framework's certificates cannot hold.</exception>
-    public X509Certificate2 Attach(X509Certificate2 certificate) => Key switch
-    {
-        RSA rsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(rsa)),
-        ECDsa ecdsa => TlsKeys.Shared.Prepare(certificate.CopyWithPrivateKey(ecdsa)),
-        _ => throw new PkiException(
-            $"tls: an {((OpenSslKey)Key).Algorithm.Name} key cannot be used for this connection", "use an ECDSA or RSA key for it"),
-    };
-
     /// <summary>The certificate and its intermediates together with this key, for the framework's TLS; takes every kind of key.</summary>
     /// <exception cref="CryptographicException">This machine cannot use the key for TLS.</exception>
     public SslStreamCertificateContext CreateTlsContext(X509Certificate2 certificate, X509Certificate2Collection intermediates) =>

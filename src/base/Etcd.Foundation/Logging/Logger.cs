@@ -28,9 +28,6 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
 
     public void Error(string message, params ReadOnlySpan<LogField> fields) => Write(LogLevel.Error, message, fields);
 
-    /// <summary>Writes at level panic; unlike zap it does not throw: the caller decides how the member stops.</summary>
-    public void Panic(string message, params ReadOnlySpan<LogField> fields) => Write(LogLevel.Panic, message, fields);
-
     /// <summary>Writes at level fatal; unlike zap it does not exit: Main turns the failure into an exit code.</summary>
     public void Fatal(string message, params ReadOnlySpan<LogField> fields) => Write(LogLevel.Fatal, message, fields);
 

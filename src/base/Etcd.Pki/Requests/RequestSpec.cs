@@ -57,17 +57,6 @@ public sealed record RequestSpec
     /// <summary>The subject: one multi-valued part per attribute, over all <see cref="Names"/>.</summary>
     public SubjectName ToSubject() => SubjectOf(CommonName, Names, SerialNumber);
 
-    /// <summary>The request as JSON, as it is sent to a remote signer.</summary>
-    public void WriteJson(GoJsonWriter json)
-    {
-        json.BeginObject().Member("CN", CommonName).Name("names");
-        WriteNames(json, Names);
-        json.Name("hosts").Strings(Hosts);
-        json.Name("key").BeginObject().Member("algo", Key.Algorithm).Name("size").Number(Key.Bits).EndObject();
-        json.MemberIfAny("serialnumber", SerialNumber);
-        json.EndObject();
-    }
-
     /// <summary>A request for a subject that exists; hosts and key are left open.</summary>
     public static RequestSpec FromSubject(SubjectName subject) => new()
     {

@@ -21,9 +21,6 @@ public interface IPeerNetwork
     /// <summary>A member joined (or was known at boot): connect to it. Replaces a remote of the same id.</summary>
     void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls);
 
-    /// <summary>A member that the log has not confirmed yet: requests can be posted to it, streams are not opened.</summary>
-    void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls);
-
     void UpdatePeer(ulong memberId, IReadOnlyList<string> peerUrls);
 
     void RemovePeer(ulong memberId);

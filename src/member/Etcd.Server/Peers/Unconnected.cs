@@ -22,10 +22,6 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
     {
     }
 
-    public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls)
-    {
-    }
-
     public void UpdatePeer(ulong memberId, IReadOnlyList<string> peerUrls)
     {
     }

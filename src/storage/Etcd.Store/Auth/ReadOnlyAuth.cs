@@ -10,6 +10,4 @@ public sealed class ReadOnlyAuth(AuthStore store)
     }
 
     public AuthView Current => store.Current;
-
-    public long Bytes => store.Bytes;
 }

@@ -16,8 +16,6 @@ public sealed class ReadOnlyBackend(BatchingBackend backend)
 
     public bool IsNearQuota => backend.IsNearQuota;
 
-    public bool DisarmsNoSpace => backend.DisarmsNoSpace;
-
     public int OpenReaders => backend.OpenReaders;
 
     public uint Hash() => backend.Hash();

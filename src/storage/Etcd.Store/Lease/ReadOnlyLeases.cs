@@ -9,8 +9,6 @@ public sealed class ReadOnlyLeases(Lessor lessor)
 
     public bool IsPrimary => lessor.IsPrimary;
 
-    public long Bytes => lessor.Bytes;
-
     public LeaseCounts Counts => lessor.Counts;
 
     public long[] List() => lessor.List();

@@ -13,8 +13,6 @@ public sealed class ReadOnlyKv(MvccStore store)
 
     public long KeyCount => store.KeyCount;
 
-    public long IndexBytes => store.IndexBytes;
-
     public bool HasCompactionWork => store.HasCompactionWork;
 
     public StoreCounts Counts => store.Counts;

@@ -13,8 +13,6 @@ public sealed class ReadOnlyV2(V2Store store)
 
     public uint Hash => store.Hash;
 
-    public long TreeBytes => store.TreeBytes;
-
     public V2Capture Capture() => store.Capture();
 
     public V2Result Get(string path, bool recursive, long now) => store.Get(path, recursive, now);

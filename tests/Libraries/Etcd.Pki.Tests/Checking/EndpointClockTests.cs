@@ -5,7 +5,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Certificates.Keys;
-using Etcd.Certificates.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Pki.Checking;
 using Etcd.TestKit;
@@ -59,9 +58,7 @@ public sealed class EndpointClockTests : IDisposable
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         (string pem, string keyPem) = _ca.Issue("server", hosts, usages);
-        using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
-        using PrivateKey key = PrivateKeyReader.Read(keyPem);
-        using X509Certificate2 pair = key.Attach(certificate);
+        using X509Certificate2 pair = TlsKeys.Shared.Prepare(X509Certificate2.CreateFromPem(pem, keyPem));
         beforeCheck?.Invoke();
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

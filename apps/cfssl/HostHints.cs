@@ -1,4 +1,4 @@
-using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation.GoText;
 
 namespace Cfssl;
@@ -18,7 +18,7 @@ internal static class HostHints
 
     private static string? Problem(string host) => host switch
     {
-        _ when HostText.TryParseIp(host, out _) => null,
+        _ when HostNames.TryParseAddress(host, out _) => null,
         _ when host.StartsWith("http://", StringComparison.Ordinal) || host.StartsWith("https://", StringComparison.Ordinal) =>
             "write the name or address without scheme and port",
         // Other URIs and mail addresses name clients.

@@ -78,6 +78,19 @@ public static class AtomicFile
         }
     }
 
+    /// <exception cref="PkiException">It cannot be created.</exception>
+    public static void CreateFolder(string folder, string? fix = null)
+    {
+        try
+        {
+            Directory.CreateDirectory(folder);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new PkiException($"mkdir {folder}: {error.Message}", fix);
+        }
+    }
+
     /// <summary>Removes what writes that were killed have left in a folder; such a file may hold half a key.</summary>
     public static void RemoveLeftovers(string folder)
     {

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Certificates.Errors;
 using Etcd.Certificates.Reading;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Certificates.Names;
 
@@ -11,8 +12,6 @@ namespace Etcd.Certificates.Names;
 /// <remarks>Written as <c>DNS…, e-mail…, IP…, URI…</c>; other kinds (otherName, directoryName) are dropped when read.</remarks>
 public sealed record AlternativeNames
 {
-    public const string Oid = "2.5.29.17";
-
     private static readonly Asn1Tag s_email = new(TagClass.ContextSpecific, 1);
     private static readonly Asn1Tag s_dns = new(TagClass.ContextSpecific, 2);
     private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
@@ -39,7 +38,7 @@ public sealed record AlternativeNames
         var uris = new List<string>();
         foreach (string host in hosts)
         {
-            if (HostText.TryParseIp(host, out IPAddress? address))
+            if (HostNames.TryParseAddress(host, out IPAddress? address))
                 addresses.Add(address);
             else if (HostText.TryParseMail(host, out string? mail))
                 emails.Add(mail);
@@ -50,6 +49,10 @@ public sealed record AlternativeNames
         }
         return new AlternativeNames { Dns = dns, Emails = emails, Addresses = addresses, Uris = uris };
     }
+
+    /// <summary>Whether a certificate with these names is good for a host, by the rules of Go's TLS.</summary>
+    public bool Covers(string host) =>
+        HostNames.TryParseAddress(host, out IPAddress? address) ? Addresses.Contains(address) : HostNames.Covers(Dns, host);
 
     /// <summary>The names as host texts in the order that cfssl lists them when it renews: IP, DNS, e-mail, URI.</summary>
     public IEnumerable<string> ToHosts() => [.. Addresses.Select(static address => address.ToString()), .. Dns, .. Emails, .. Uris];
@@ -69,7 +72,7 @@ public sealed record AlternativeNames
             foreach (string uri in Uris)
                 WriteText(writer, s_uri, uri);
         }
-        return new X509Extension(Oid, writer.Encode(), isCritical);
+        return new X509Extension(AlternativeName.Oid, writer.Encode(), isCritical);
     }
 
     /// <exception cref="PkiException">9003: not a list of general names.</exception>
@@ -79,7 +82,7 @@ public sealed record AlternativeNames
     /// <remarks>Tools also show the names of a certificate that no verifier reads, and issue it again for them.</remarks>
     public static AlternativeNames Of(X509Certificate2 certificate) =>
         CertificateFields.Of(certificate) is { } fields ? Sort(() => fields.Names.Alternative)
-        : certificate.Extensions[Oid] is { } extension ? FromExtension(extension.RawData)
+        : certificate.Extensions[AlternativeName.Oid] is { } extension ? FromExtension(extension.RawData)
         : None;
 
     private static AlternativeNames Sort(Func<IReadOnlyList<AlternativeName>> read)

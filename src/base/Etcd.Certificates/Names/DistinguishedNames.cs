@@ -16,8 +16,6 @@ public readonly record struct NamePart(string Type, string? Text, bool IsValid);
 /// <summary>Reads the names of subjects and issuers (RFC 5280 §4.1.2.4) for every program, as Go does.</summary>
 public static class DistinguishedNames
 {
-    private const string CommonName = "2.5.4.3", Organization = "2.5.4.10";
-
     /// <summary>The standard has neither <c>*</c> nor <c>&amp;</c>, but CAs have issued both.</summary>
     private static ReadOnlySpan<byte> Printable => "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 '()+,-./:=?*&"u8;
 
@@ -85,11 +83,12 @@ public static class DistinguishedNames
     /// <summary>What Go calls an authority in its hints: common name, else organization, else serial number.</summary>
     internal static string Describe(CertificateFields certificate) =>
         certificate.Names.CommonName is [_, ..] common ? common
-        : Read(certificate.Subject).FirstOrDefault(static part => part.Type == Organization).Text is [_, ..] organization ? organization
+        : Read(certificate.Subject).FirstOrDefault(static part => part.Type == NameOid.Organization).Text is [_, ..] organization
+            ? organization
         : string.Create(null, $"serial:{certificate.Serial}");
 
     private static string CommonNameIn(IReadOnlyList<NamePart> parts) =>
-        parts.LastOrDefault(static part => part.Type == CommonName).Text ?? "";
+        parts.LastOrDefault(static part => part.Type == NameOid.CommonName).Text ?? "";
 
     private static NamePart Decode(string type, UniversalTagNumber tag, ReadOnlySpan<byte> value) =>
         tag switch
@@ -116,15 +115,15 @@ public static class DistinguishedNames
 
     private static string WordFor(string type) => type switch
     {
-        CommonName => "CN",
-        "2.5.4.5" => "SERIALNUMBER",
-        "2.5.4.6" => "C",
-        "2.5.4.7" => "L",
-        "2.5.4.8" => "ST",
-        "2.5.4.9" => "STREET",
-        Organization => "O",
-        "2.5.4.11" => "OU",
-        "2.5.4.17" => "POSTALCODE",
+        NameOid.CommonName => "CN",
+        NameOid.SerialNumber => "SERIALNUMBER",
+        NameOid.Country => "C",
+        NameOid.Locality => "L",
+        NameOid.Province => "ST",
+        NameOid.StreetAddress => "STREET",
+        NameOid.Organization => "O",
+        NameOid.OrganizationalUnit => "OU",
+        NameOid.PostalCode => "POSTALCODE",
         _ => type,
     };
 }

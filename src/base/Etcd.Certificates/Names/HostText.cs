@@ -1,7 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net;
 using System.Text;
-using Etcd.Certificates.Verifying;
 
 namespace Etcd.Certificates.Names;
 
@@ -12,9 +10,6 @@ public static class HostText
 {
     private const string MailAtomSymbols = "!#$%&'*+-/=?^_`{|}~";
     private const string UriPathSymbols = "-_.~$&+,/:;=@!'()*%";
-
-    /// <summary>Dotted decimal IPv4 without leading zeros, or IPv6 without zone and brackets.</summary>
-    public static bool TryParseIp(string text, [NotNullWhen(true)] out IPAddress? address) => HostNames.TryParseAddress(text, out address);
 
     /// <summary><c>local@domain</c>, <c>&lt;local@domain&gt;</c> or <c>Name &lt;local@domain&gt;</c> (RFC 5322, no comments, no groups).</summary>
     public static bool TryParseMail(string text, [NotNullWhen(true)] out string? mail)
@@ -154,11 +149,7 @@ public static class HostText
     {
         Rune.DecodeFromUtf16(text.AsSpan(index), out Rune rune, out int consumed);
         index += consumed - 1;
-        Span<byte> utf8 = stackalloc byte[4];
-        var escaped = new StringBuilder();
-        foreach (byte octet in utf8[..rune.EncodeToUtf8(utf8)])
-            escaped.Append('%').Append(octet.ToString("X2"));
-        return escaped.ToString();
+        return Uri.EscapeDataString(rune.ToString());
     }
 
     private static bool IsPhrase(ReadOnlySpan<char> phrase)

@@ -12,20 +12,10 @@ public static class SerialNumbers
     private const int LongestBytes = 20;
 
     /// <summary>159 random bits.</summary>
-    public static byte[] Random()
-    {
-        byte[] serial = RandomNumberGenerator.GetBytes(LongestBytes);
-        serial[0] &= 0x7f;
-        return serial;
-    }
+    public static byte[] Random() => Random(LongestBytes);
 
     /// <summary>63 random bits, for self-signed test certificates.</summary>
-    public static byte[] RandomShort()
-    {
-        byte[] serial = RandomNumberGenerator.GetBytes(sizeof(long));
-        serial[0] &= 0x7f;
-        return serial;
-    }
+    public static byte[] RandomShort() => Random(sizeof(long));
 
     public static string ToDecimal(ReadOnlySpan<byte> serial) => new BigInteger(serial, isUnsigned: false, isBigEndian: true).ToString();
 
@@ -39,5 +29,12 @@ public static class SerialNumbers
             throw new PkiException(PkiErrorCategory.Certificate, PkiReason.BadRequest)
                 .WithFix("a serial number is positive and has at most 20 bytes");
         return bytes;
+    }
+
+    private static byte[] Random(int bytes)
+    {
+        byte[] serial = RandomNumberGenerator.GetBytes(bytes);
+        serial[0] &= 0x7f;
+        return serial;
     }
 }

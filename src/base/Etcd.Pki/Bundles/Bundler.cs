@@ -59,7 +59,7 @@ public sealed class Bundler
         if (stashDirectory.Length > 0 && !Directory.Exists(stashDirectory))
         {
             log.Info($"intermediate stash directory {stashDirectory} doesn't exist, creating");
-            CreateStash(stashDirectory);
+            AtomicFile.CreateFolder(stashDirectory, "name a folder that can be written with -int-dir");
             log.Info($"intermediate stash directory {stashDirectory} created");
         }
         return new Bundler(roots, intermediates, stashDirectory, clock, log);
@@ -119,18 +119,6 @@ public sealed class Bundler
         using var store = new X509Store(StoreName.Root, StoreLocation.LocalMachine);
         store.Open(OpenFlags.ReadOnly);
         return [.. store.Certificates];
-    }
-
-    private static void CreateStash(string directory)
-    {
-        try
-        {
-            Directory.CreateDirectory(directory);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new PkiException($"mkdir {directory}: {error.Message}", "name a folder that can be written with -int-dir");
-        }
     }
 
     private static IReadOnlyList<X509Certificate2> LeafFirst(IReadOnlyList<X509Certificate2> certificates)

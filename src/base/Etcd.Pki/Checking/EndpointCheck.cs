@@ -183,7 +183,7 @@ internal sealed class EndpointCheck(
             Add(Severity.Error, DescribeDistrust(certificate, refusal, now), refusal.Rule == CertificateRule.NotYetValid
                 ? "on both machines: timedatectl set-ntp true"
                 : "trust the CA of the member's certificate (--cacert), or give the member a certificate of yours");
-        if (!HostMatch.Covers(names, host))
+        if (!names.Covers(host))
         {
             string valid = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
             Add(Severity.Error, $"shows a certificate for {(valid.Length > 0 ? valid : "no names at all")}, not for {host}: clients that call it so will refuse it", fixes.Reissue("server.pem", certificate, EtcdRole.Server, [host]));

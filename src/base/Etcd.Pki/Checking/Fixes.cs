@@ -67,13 +67,6 @@ internal sealed class Fixes
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
 
-    public static string ProfileOf(EtcdRole role) => role switch
-    {
-        EtcdRole.Server => "server",
-        EtcdRole.Peer => "peer",
-        _ => "client",
-    };
-
     /// <summary>Where the key of a certificate file is by custom: <c>x-key.pem</c> beside <c>x.pem</c>, <c>x.key</c> beside <c>x.crt</c>.</summary>
     /// <remarks>The other name counts if only that file exists.</remarks>
     public static string KeyPathOf(string certificatePath)
@@ -95,7 +88,7 @@ internal sealed class Fixes
         string configFlag = File.Exists(_profiles) ? ShellLine.Of($" -config={_profiles}") : "";
         string peerAuthority = Path.Combine(Path.GetDirectoryName(_authority) ?? "", "peer-ca.pem");
         string ca = Path.GetFileName(path) == "peer.pem" && File.Exists(peerAuthority) ? peerAuthority : _authority;
-        return ShellLine.Of($"-ca={ca} -ca-key={KeyPathOf(ca)}{configFlag:ready} -profile={ProfileOf(role)}{hostFlag:ready}");
+        return ShellLine.Of($"-ca={ca} -ca-key={KeyPathOf(ca)}{configFlag:ready} -profile={ClusterProfiles.NameOf(role)}{hostFlag:ready}");
     }
 
     // Members and clients of a set-up have copies of ca.pem; the key and the profiles are in its folder ca/ (see ClusterLayout).

@@ -166,7 +166,11 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         string lacks = $"lacks the usage \"{string.Join("\" and \"", missing)}\"";
         yield return isGatewayOnly
             ? new Finding(Severity.Warning, file.Path, $"{lacks}: with --client-cert-auth the server's own JSON gateway (/v3/…) cannot log in, and neither can a client that uses this file", fixes.Reissue(file.Path, file.Certificate, EtcdRole.Peer, []))
-            : new Finding(Severity.Error, file.Path, $"{lacks}, which a {Word(role)} certificate needs. The other side will say \"certificate specifies an incompatible key usage\" or \"bad certificate\"", fixes.Reissue(file.Path, file.Certificate, role, []));
+            : new Finding(
+                Severity.Error, file.Path,
+                $"{lacks}, which a {ClusterProfiles.NameOf(role)} certificate needs. "
+                    + "The other side will say \"certificate specifies an incompatible key usage\" or \"bad certificate\"",
+                fixes.Reissue(file.Path, file.Certificate, role, []));
     }
 
     private IEnumerable<Finding> CheckNames(LeafFile file)
@@ -181,7 +185,7 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
             yield return new Finding(Severity.Error, file.Path, $"has no alternative names; the common name \"{commonName}\" is not looked at. Clients will say \"certificate relies on legacy Common Name field, use SANs instead\"", fixes.Reissue(file.Path, file.Certificate, role, hosts.Count > 0 ? hosts : ["ADDRESS"]));
             yield break;
         }
-        string[] missing = [.. hosts.Where(host => !HostMatch.Covers(names, host))];
+        string[] missing = [.. hosts.Where(host => !names.Covers(host))];
         if (missing.Length > 0)
             yield return new Finding(Severity.Error, file.Path, $"is valid for {string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns))}, not for {string.Join(", ", missing)}", fixes.Reissue(file.Path, file.Certificate, role, missing));
     }
@@ -204,7 +208,9 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
     private static string Describe(LeafFile file)
     {
         AlternativeNames names = AlternativeNames.Of(file.Certificate);
-        string role = file.Role is { } known ? $"{Word(known)} certificate" : $"certificate for {Usages(file.Certificate)}";
+        string role = file.Role is { } known
+            ? $"{ClusterProfiles.NameOf(known)} certificate"
+            : $"certificate for {Usages(file.Certificate)}";
         string hostList = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
         string name = SubjectName.FromDer(file.Certificate.SubjectName).CommonName;
         string forHosts = hostList.Length > 0 ? $" for {hostList}" : name.Length > 0 ? $" of {name}" : " without a name";
@@ -231,8 +237,6 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
         });
         return string.Join(" and ", words);
     }
-
-    private static string Word(EtcdRole role) => Fixes.ProfileOf(role);
 
     private static string Days(TimeSpan span) => span.TotalDays >= 1 ? $"{(int)span.TotalDays} days" : $"{(int)span.TotalHours} hours";
 }

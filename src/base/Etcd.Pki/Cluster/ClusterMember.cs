@@ -1,6 +1,6 @@
 using System.Net;
 using Etcd.Certificates.Errors;
-using Etcd.Certificates.Names;
+using Etcd.Certificates.Verifying;
 
 namespace Etcd.Pki.Cluster;
 
@@ -19,7 +19,8 @@ public sealed record ClusterMember(string Name, string Address, IReadOnlyList<st
     public string UrlHost => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address;
 
     /// <summary>The member is reached from its own machine only.</summary>
-    public bool IsLoopback => Address == "localhost" || (HostText.TryParseIp(Address, out IPAddress? address) && IPAddress.IsLoopback(address));
+    public bool IsLoopback =>
+        Address == "localhost" || (HostNames.TryParseAddress(Address, out IPAddress? address) && IPAddress.IsLoopback(address));
 
     internal string[] ServerHosts => [.. OwnNames.Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
 
@@ -56,7 +57,7 @@ public sealed record ClusterMember(string Name, string Address, IReadOnlyList<st
 
     internal static void CheckHost(string part, string host)
     {
-        bool isIp = HostText.TryParseIp(host, out IPAddress? address);
+        bool isIp = HostNames.TryParseAddress(host, out IPAddress? address);
         if (isIp && (IPAddress.Any.Equals(address) || IPAddress.IPv6Any.Equals(address)))
             throw new PkiException($"\"{part}\": {host} is not an address that others can reach", "name the address that the other members use");
         // Digits and dots only would be a mistyped address, not a name.

@@ -44,7 +44,7 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
     {
         if (File.Exists(CaFile) || File.Exists(CaKeyFile))
             throw new PkiException("CA has existed!");
-        CreateFolder();
+        AtomicFile.CreateFolder(directory);
         using PrivateKey key = Generate(keyBits);
         DateTimeOffset now = clock.GetUtcNow();
         var template = new CertificateTemplate
@@ -75,9 +75,9 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
         CheckName(name);
         if (File.Exists(HostFile(name, "csr")) || File.Exists(HostFile(name, "key")))
             throw new PkiException("Certificate request has existed!");
-        if (addresses.FirstOrDefault(static address => !HostText.TryParseIp(address, out _)) is { } bad)
+        if (addresses.FirstOrDefault(static address => !HostNames.TryParseAddress(address, out _)) is { } bad)
             throw new PkiException($"Create certificate request error: failed to parse ip {bad}", "--ip takes IP addresses, comma-separated; names go to --domain");
-        CreateFolder();
+        AtomicFile.CreateFolder(directory);
         using PrivateKey key = Generate(keyBits);
         var request = new RequestSpec
         {
@@ -215,18 +215,6 @@ public sealed class CaDepot(string directory, TimeProvider clock, PkiLog log)
         string pem = LegacyPemCipher.Encrypt("RSA PRIVATE KEY", der, passphrase);
         CryptographicOperations.ZeroMemory(der);
         return Encoding.ASCII.GetBytes(pem);
-    }
-
-    private void CreateFolder()
-    {
-        try
-        {
-            Directory.CreateDirectory(directory);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new PkiException($"mkdir {directory}: {error.Message}");
-        }
     }
 
     private int ReadSerial() =>

@@ -57,7 +57,7 @@ public static class CsrReader
         AlternativeNames names = AlternativeNames.None;
         foreach (X509Extension extension in request.CertificateExtensions)
         {
-            if (extension.Oid?.Value == AlternativeNames.Oid)
+            if (extension.Oid?.Value == AlternativeName.Oid)
                 names = AlternativeNames.FromExtension(extension.RawData);
         }
         return new Csr(

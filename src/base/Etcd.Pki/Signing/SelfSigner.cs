@@ -49,7 +49,8 @@ public static class SelfSigner
         };
         // Basic constraints come from the profile, names were read above; what else the request asks for is taken as it is: nobody but the
         // owner of the key trusts it.
-        template.ExtraExtensions.AddRange(csr.Extensions.Where(static extension => extension.Oid?.Value is not (AlternativeNames.Oid or BasicConstraintsOid)));
+        template.ExtraExtensions.AddRange(
+            csr.Extensions.Where(static extension => extension.Oid?.Value is not (AlternativeName.Oid or BasicConstraintsOid)));
         return PemItem.Write("CERTIFICATE", template.Sign(issuer: null, key));
     }
 }

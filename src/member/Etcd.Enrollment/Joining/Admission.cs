@@ -304,7 +304,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || parsed.Scheme != Uri.UriSchemeHttps)
                 throw new JoinException($"the peer URL {url} is not an https URL", InviteAgain(call.Name));
             // An earlier attempt has removed its former self, so only the certificate says where that was.
-            if (invitation.IsRejoin && !HostMatch.Covers(AlternativeNames.Of(call.Certificate!), parsed.IdnHost))
+            if (invitation.IsRejoin && !AlternativeNames.Of(call.Certificate!).Covers(parsed.IdnHost))
                 throw new JoinException($"the caller's certificate is not for its peer URL {url}", InviteAgain(call.Name));
         }
     }

@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Audit.Records;
 using Etcd.Certificates.Names;
-using Etcd.Certificates.Verifying;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
@@ -383,7 +382,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     {
         ClusterView cluster = member.Cluster.Current;
         var response = new JoinResponse { Outcome = Outcome.Accepted, MemberId = invitation.MemberId };
-        response.Members.AddRange(cluster.Members.Where(other => other.Id != invitation.MemberId).Select(Vacancy.ToMessage));
+        response.Members.AddRange(cluster.Members.Where(other => other.Id != invitation.MemberId).Select(StoredMember.ToMessage));
         if (_vacancy.Foreign(cluster) is [_, ..] foreign)
         {
             response.Warnings.Add(

@@ -52,7 +52,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
             NeedsMlDsa = made.NeedsMlDsa,
             JoinFlags = NewcomersSeal ? $"--seal-keys {JoinFlags}".TrimEnd() : JoinFlags,
             Expires = expires.ToUnixTimeMilliseconds(),
-            Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
+            Replaced = replaced is null ? null : StoredMember.ToMessage(replaced),
         };
     }
 

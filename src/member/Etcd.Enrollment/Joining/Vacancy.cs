@@ -21,15 +21,6 @@ internal sealed class Vacancy(IMember member)
     public static StoredMember? HolderOf(string name, ClusterView cluster) =>
         cluster.Members.FirstOrDefault(other => other.IsStarted ? other.Name == name : Invitation.IsIdOf(name, other.Id));
 
-    public static Protocol.Rpc.Member ToMessage(StoredMember stored) => new()
-    {
-        ID = stored.Id,
-        Name = stored.Name,
-        PeerURLs = { stored.PeerUrls },
-        ClientURLs = { stored.ClientUrls },
-        IsLearner = stored.IsLearner,
-    };
-
     /// <summary>The membership with every change that was committed before the call.</summary>
     /// <exception cref="JoinException">There is no quorum.</exception>
     public async Task<ClusterView> ReadAsync(CancellationToken cancellationToken)

@@ -95,7 +95,7 @@ internal sealed class PodAdmission(IMember member, StatefulSet set, int maxLearn
         {
             Outcome = Outcome.Accepted,
             MemberId = added.Id,
-            Members = { members.Where(other => other.Id != added.Id).Select(Vacancy.ToMessage) },
+            Members = { members.Where(other => other.Id != added.Id).Select(StoredMember.ToMessage) },
             // Read after the learner was added: a rotation that begins later waits for it.
             Authority = authority()?.ToText() ?? "",
         };

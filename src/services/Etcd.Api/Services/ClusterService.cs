@@ -39,7 +39,7 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
                 return denial;
         }
         var response = new MemberListResponse { Header = headers.Create(0) };
-        response.Members.AddRange(member.Cluster.Current.Members.Select(ToMessage));
+        response.Members.AddRange(member.Cluster.Current.Members.Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }
@@ -51,7 +51,7 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
         MembershipAction action = request.IsLearner ? MembershipAction.AddLearner : MembershipAction.Add;
         IReadOnlyList<StoredMember> members = await ChangeAsync(call, new MembershipRequest(action, 0, request.PeerURLs));
         var response = new MemberAddResponse { Header = headers.Create(0) };
-        response.Members.AddRange(members.Select(ToMessage));
+        response.Members.AddRange(members.Select(StoredMember.ToMessage));
         response.Member = response.Members.FirstOrDefault(m => !before.Contains(m.ID));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
@@ -61,7 +61,8 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
     {
         MemberRemoveRequest request = call.Parse(MemberRemoveRequest.Parser);
         var response = new MemberRemoveResponse { Header = headers.Create(0) };
-        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Remove, request.ID, []))).Select(ToMessage));
+        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Remove, request.ID, [])))
+            .Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }
@@ -70,7 +71,8 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
     {
         MemberUpdateRequest request = call.Parse(MemberUpdateRequest.Parser);
         var response = new MemberUpdateResponse { Header = headers.Create(0) };
-        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Update, request.ID, request.PeerURLs))).Select(ToMessage));
+        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Update, request.ID, request.PeerURLs)))
+            .Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }
@@ -79,19 +81,13 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
     {
         MemberPromoteRequest request = call.Parse(MemberPromoteRequest.Parser);
         var response = new MemberPromoteResponse { Header = headers.Create(0) };
-        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Promote, request.ID, []) { Token = Callers.TokenOf(call) ?? "" })).Select(ToMessage));
+        response.Members.AddRange((await ChangeAsync(
+                call, new MembershipRequest(MembershipAction.Promote, request.ID, []) { Token = Callers.TokenOf(call) ?? "" }))
+            .Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }
 
     private async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(ServerCall call, MembershipRequest request) =>
         await member.ChangeMembershipAsync(request, call.CancellationToken);
-
-    private static Protocol.Rpc.Member ToMessage(StoredMember stored)
-    {
-        var message = new Protocol.Rpc.Member { ID = stored.Id, Name = stored.Name, IsLearner = stored.IsLearner };
-        message.PeerURLs.AddRange(stored.PeerUrls);
-        message.ClientURLs.AddRange(stored.ClientUrls);
-        return message;
-    }
 }

@@ -34,7 +34,9 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     public ulong ClusterId => member.ClusterId;
 
     /// <summary>The members as this one knows them, by name.</summary>
-    public MemberFacts[] Members => [.. member.Cluster.Current.Members.OrderBy(static one => one.Name, StringComparer.Ordinal).Select(Known)];
+    public MemberFacts[] Members =>
+        [.. member.Cluster.Current.Members.OrderBy(static one => one.Name, StringComparer.Ordinal)
+            .Select(StoredMember.ToMessage).Select(ClusterSurvey.Known)];
 
     internal bool IsAuthEnabled => member.Auth.Current.Enabled;
 
@@ -109,15 +111,4 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
             ClockAhead = TimeSpan.Zero,
         };
     }
-
-    private static MemberFacts Known(StoredMember stored) => new()
-    {
-        Endpoint = stored.ClientUrls.Count > 0 ? stored.ClientUrls[0] : "",
-        Name = stored.Name,
-        Id = stored.Id,
-        IsLearner = stored.IsLearner,
-        ClientUrls = stored.ClientUrls,
-        PeerUrls = stored.PeerUrls,
-        Machine = stored.PeerUrls.Count > 0 && Uri.TryCreate(stored.PeerUrls[0], UriKind.Absolute, out Uri? url) ? url.Host : "",
-    };
 }

@@ -14,4 +14,14 @@ public sealed record StoredMember(ulong Id)
     public bool IsLearner { get; init; }
 
     public bool IsStarted => Name.Length > 0;
+
+    /// <summary>As the API lists it.</summary>
+    public static Protocol.Rpc.Member ToMessage(StoredMember stored) => new()
+    {
+        ID = stored.Id,
+        Name = stored.Name,
+        PeerURLs = { stored.PeerUrls },
+        ClientURLs = { stored.ClientUrls },
+        IsLearner = stored.IsLearner,
+    };
 }

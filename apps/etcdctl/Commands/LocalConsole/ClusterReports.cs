@@ -1,5 +1,4 @@
 using System.Collections.Specialized;
-using System.Globalization;
 using System.Net;
 using Etcd.Doctor.Reading;
 using Etcd.Doctor.Security;
@@ -16,7 +15,7 @@ namespace Etcdctl.Commands.LocalConsole;
 /// certificate, so etcdctl makes those calls itself.</summary>
 internal sealed class ClusterReports(Invocation invocation, ClientSettings settings)
 {
-    private const int MostRows = 20, LongestMilliseconds = 10_000;
+    private const int MostRows = 20;
 
     /// <returns>JSON; null if the member can respond by itself.</returns>
     public async Task<string?> TryMakeAsync(HttpListenerRequest request, Visit visit)
@@ -50,12 +49,7 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
 
     private async Task<string> CountAsync(NameValueCollection query)
     {
-        var request = new TopRequest
-        {
-            DurationMs = Math.Clamp(NumberOf(query["ms"]), 1, LongestMilliseconds),
-            PrefixDepth = NumberOf(query["depth"]),
-            ByBytes = query["by"] == "bytes",
-        };
+        TopRequest request = TrafficReport.RequestOf(name => query[name]);
         using var cluster = new ClusterView(invocation, TimeSpan.FromMilliseconds(request.DurationMs), settings);
         MemberReply<TopResponse>[] replies = await TrafficReport.AskAsync(
             await cluster.FindMembersAsync(),
@@ -63,7 +57,4 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
             invocation.Interrupted);
         return JsonOutput.Line(new TrafficReport(request, replies, MostRows).WriteTo);
     }
-
-    private static int NumberOf(string? text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }

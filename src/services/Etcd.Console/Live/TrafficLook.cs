@@ -1,4 +1,3 @@
-using System.Globalization;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Traffic;
 using Etcd.Doctor.Reading;
@@ -12,18 +11,13 @@ namespace Etcd.Console.Live;
 /// <summary>The figures of <c>etcdctl top</c>, counted for one request.</summary>
 internal sealed class TrafficLook(IMember member, TrafficCounter counter, ClusterAsker asker)
 {
-    private const int MostRows = 20, LongestMilliseconds = 10_000;
+    private const int MostRows = 20;
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
 
     public async Task HandleAsync(HttpCall call)
     {
         IQueryCollection query = call.Context.Request.Query;
-        var request = new TopRequest
-        {
-            DurationMs = Math.Clamp(NumberOf(query["ms"]), 1, LongestMilliseconds),
-            PrefixDepth = NumberOf(query["depth"]),
-            ByBytes = query["by"] == "bytes",
-        };
+        TopRequest request = TrafficReport.RequestOf(name => query[name]);
         var others = new MemberCalls(call, asker.Tls, TimeSpan.FromMilliseconds(request.DurationMs) + s_slack);
         MemberReply<TopResponse>[] replies = await TrafficReport.AskAsync(
             await asker.FindMembersAsync(call.CancellationToken),
@@ -33,7 +27,4 @@ internal sealed class TrafficLook(IMember member, TrafficCounter counter, Cluste
             call.CancellationToken);
         await JsonAnswer.SendAsync(call.Context, new TrafficReport(request, replies, MostRows).WriteTo);
     }
-
-    private static int NumberOf(string? text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
@@ -10,6 +11,8 @@ namespace Etcd.Doctor.Traffic;
 /// <summary>The busiest users, addresses and key prefixes of a whole cluster.</summary>
 public sealed class TrafficReport(TopRequest request, IReadOnlyList<MemberReply<TopResponse>> replies, int mostRows)
 {
+    private const int LongestMilliseconds = 10_000;
+
     // One member may be reached at two endpoints.
     private readonly MemberReply<TopResponse>[] _counted =
         [.. replies.Where(static reply => reply.Response?.Total is not null).DistinctBy(static reply => reply.Response!.Header?.MemberId)];
@@ -33,6 +36,20 @@ public sealed class TrafficReport(TopRequest request, IReadOnlyList<MemberReply<
     public IReadOnlyList<RankedName> Addresses => Merge(static response => response.Addresses);
 
     public IReadOnlyList<RankedName> Prefixes => Merge(static response => response.Prefixes);
+
+    /// <summary>Reads what the console's page asks for.</summary>
+    /// <param name="query">Gives the value of a parameter of the URL.</param>
+    public static TopRequest RequestOf(Func<string, string?> query)
+    {
+        return new TopRequest
+        {
+            DurationMs = Math.Clamp(NumberOf("ms"), 1, LongestMilliseconds),
+            PrefixDepth = NumberOf("depth"),
+            ByBytes = query("by") == "bytes",
+        };
+
+        int NumberOf(string name) => int.TryParse(query(name), NumberStyles.None, CultureInfo.InvariantCulture, out int found) ? found : 0;
+    }
 
     /// <summary>Lets all members count at the same time.</summary>
     /// <param name="call">Calls <c>trafficpb.Traffic/Top</c> on one member.</param>

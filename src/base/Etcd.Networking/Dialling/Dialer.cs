@@ -15,7 +15,6 @@ namespace Etcd.Networking.Dialling;
 /// TCP asks a silent server every 30 s whether it is still there, as Go's clients do. Thread-safe.</remarks>
 public sealed class Dialer
 {
-    private static readonly TimeSpan s_keepAlive = TimeSpan.FromSeconds(30);
     // "Connection Attempt Delay" of RFC 8305 §8.
     private static readonly TimeSpan s_nextAttempt = TimeSpan.FromMilliseconds(250);
 
@@ -41,11 +40,12 @@ public sealed class Dialer
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = System.Net.Dns.GetHostAddressesAsync;
 
     /// <summary>Makes TCP notice a peer whose machine is gone; for connections that were accepted, too.</summary>
-    public static void KeepAlive(Socket socket)
+    /// <param name="seconds">Before the first probe, and between two. Go's etcd has the same default.</param>
+    public static void KeepAlive(Socket socket, int seconds = 30)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (int)s_keepAlive.TotalSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)s_keepAlive.TotalSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
     }
 
     /// <summary>For the <c>ConnectCallback</c> of a <see cref="SocketsHttpHandler"/>.</summary>

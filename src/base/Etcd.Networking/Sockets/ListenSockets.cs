@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Platform;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Networking.Sockets;
 
@@ -75,7 +76,8 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
                 SetReuse(socket, ReusePort, isOn: true);
             if (address is IPEndPoint { Address: var ip } && ip.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
-            KeepAlive(socket);
+            // Accepted connections inherit it. Without it, one whose client's machine has vanished stays for ever.
+            Dialer.KeepAlive(socket);
             socket.Bind(address);
             return socket;
         }
@@ -84,15 +86,6 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
             socket.Dispose();
             throw;
         }
-    }
-
-    /// <summary>Accepted connections inherit it. Without it, one whose client's machine has vanished stays for ever.</summary>
-    private static void KeepAlive(Socket socket)
-    {
-        const int Seconds = 30; // Go's etcd has the same.
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Seconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Seconds);
     }
 
     private static void SetReuse(Socket socket, int option, bool isOn)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Proxy.Gateway;
 
@@ -28,9 +29,7 @@ internal static class SocketPair
     private static void Prepare(Socket socket)
     {
         socket.NoDelay = true;
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+        Dialer.KeepAlive(socket, KeepAliveSeconds);
     }
 
     private static async Task PassAsync(Socket from, Socket to, CancellationToken cancellationToken)

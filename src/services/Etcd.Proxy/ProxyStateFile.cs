@@ -45,13 +45,7 @@ public sealed class ProxyStateFile(IFileSystem files, string directory)
             GoJson.WriteString(json, peerUrls[i]);
         }
         GoJson.WriteAscii(json, "]}"u8);
-        string beside = Path + ".bak";
-        using (IFile file = files.OpenFile(beside, FileOpenMode.Truncate))
-        {
-            file.Write(0, json.WrittenSpan);
-            file.Sync();
-        }
-        files.Rename(beside, Path);
+        WholeFile.Replace(files, Path, json.WrittenSpan, draftSuffix: ".bak");
         files.SyncDirectory(directory);
     }
 }

@@ -82,13 +82,7 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
 
     public void Write(IFileSystem files, string memberDirectory)
     {
-        string path = Path.Combine(memberDirectory, FileName), draft = path + ".tmp";
-        using (IFile file = files.OpenFile(draft, FileOpenMode.Truncate))
-        {
-            file.Write(0, ToJson());
-            file.Sync();
-        }
-        files.Rename(draft, path);
+        WholeFile.Replace(files, Path.Combine(memberDirectory, FileName), ToJson());
         files.SyncDirectory(memberDirectory);
     }
 }

@@ -73,13 +73,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
             files.CreateDirectory(folder);
             files.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(folder))!);
         }
-        string path = Path.Combine(folder, name), draft = path + ".tmp";
-        using (IFile file = files.OpenFile(draft, FileOpenMode.Truncate))
-        {
-            file.Write(0, content);
-            file.Sync();
-        }
-        files.Rename(draft, path);
+        WholeFile.Replace(files, Path.Combine(folder, name), content);
         files.SyncDirectory(folder);
     }
 }

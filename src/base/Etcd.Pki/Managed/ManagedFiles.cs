@@ -33,9 +33,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
     {
         try
         {
-            using IFile file = disk.OpenFile(path, FileOpenMode.Read);
-            byte[] bytes = new byte[Math.Min(file.Length, InputFile.LargestBytes)];
-            return bytes[..file.Read(0, bytes)];
+            return WholeFile.Read(disk, path, InputFile.LargestBytes);
         }
         catch (Exception error) when (IsOfDisk(error))
         {

@@ -19,9 +19,7 @@ internal sealed class DuplicateMark(IFileSystem files, MemberOptions options)
     {
         if (!files.FileExists(_path))
             return null;
-        using IFile file = files.OpenFile(_path, FileOpenMode.Read);
-        byte[] bytes = new byte[MostBytes];
-        string line = Encoding.UTF8.GetString(bytes, 0, file.Read(0, bytes));
+        string line = Encoding.UTF8.GetString(WholeFile.Read(files, _path, MostBytes));
         return line.StartsWith(Version, StringComparison.Ordinal) && line.EndsWith('\n') ? line[Version.Length..^1] : null;
     }
 

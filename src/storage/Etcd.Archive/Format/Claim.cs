@@ -54,9 +54,7 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
     {
         try
         {
-            using IFile file = files.OpenFile(Path.Combine(memberDirectory, FileName), FileOpenMode.Read);
-            byte[] json = new byte[MostBytes];
-            return Parse(json.AsSpan(0, file.Read(0, json)));
+            return Parse(WholeFile.Read(files, Path.Combine(memberDirectory, FileName), MostBytes));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

@@ -59,12 +59,7 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
 
     public void SaveCheckpoint(ReadOnlySpan<byte> line) => Save(CheckpointName, line);
 
-    private byte[] Read(string path)
-    {
-        using IFile file = files.OpenFile(path, FileOpenMode.Read);
-        byte[] bytes = new byte[Math.Min(file.Length, MaxFileBytes)];
-        return bytes[..file.Read(0, bytes)];
-    }
+    private byte[] Read(string path) => WholeFile.Read(files, path, MaxFileBytes);
 
     private void Save(string name, ReadOnlySpan<byte> content)
     {

@@ -8,7 +8,6 @@ namespace Etcd.Bolt;
 /// are valid until then. An open transaction keeps the pages it sees from being reused.</remarks>
 public sealed class BoltReadTransaction : IDisposable
 {
-    private const int CopyChunkBytes = 1024 * 1024;
     private const int MetaPages = 2;
     private DatabaseView? _view;
 
@@ -72,27 +71,11 @@ public sealed class BoltReadTransaction : IDisposable
         return total;
     }
 
-    /// <summary>Writes the whole copy, in chunks.</summary>
-    public void CopyTo(Stream output)
-    {
-        DatabaseView view = View;
-        output.Write(CopiedMetaPages(view));
-        for (long offset = MetaPages * view.Meta.PageSizeBytes; offset < view.Meta.SizeBytes; offset += CopyChunkBytes)
-            output.Write(ReadAhead(view, offset, CopyChunkBytes));
-    }
-
     /// <summary>After a walk over the whole file: its pages stay in the kernel's cache, but stop counting as memory of this process until they
     /// are read again. Spans stay valid.</summary>
     public void ReleasePages() => View.Mapping.ReleasePages(SizeBytes);
 
     public void Dispose() => Interlocked.Exchange(ref _view, null)?.Leave();
-
-    // What the kernel's cache does not have would otherwise come from the disk one page at a time.
-    private static ReadOnlySpan<byte> ReadAhead(DatabaseView view, long offset, int bytes)
-    {
-        view.Mapping.PrefetchForPass(offset, bytes, view.Meta.SizeBytes);
-        return view.Bytes(offset, bytes);
-    }
 
     /// <summary>Both meta pages, made from the state that is seen: the ones in the file may be newer.</summary>
     private static ReadOnlySpan<byte> CopiedMetaPages(DatabaseView view)

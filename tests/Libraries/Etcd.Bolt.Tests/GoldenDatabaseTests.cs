@@ -96,10 +96,10 @@ public sealed class GoldenDatabaseTests
         using BoltDatabase database = BoltDatabase.Open(DiskWith(file), Db, new BoltOptions { ReadOnly = true, InitialMapBytes = 1 << 16 });
         Assert.Empty(database.Check());
         using BoltReadTransaction read = database.BeginRead();
-        using var copy = new MemoryStream();
-        read.CopyTo(copy);
+        byte[] copy = new byte[read.SizeBytes];
+        read.ReadPrefetched(0, copy);
         // This project's server puts the v2 keys after the database.
-        Assert.Equal(name.StartsWith("v2-appendix", StringComparison.Ordinal) ? file[..20_480] : file, copy.ToArray());
+        Assert.Equal(name.StartsWith("v2-appendix", StringComparison.Ordinal) ? file[..20_480] : file, copy);
     }
 
     [Fact]

@@ -76,9 +76,9 @@ public sealed class InteropTests
         using (BoltDatabase database = BoltDatabase.Open(RealFileSystem.Instance, path))
         using (BoltReadTransaction read = database.BeginRead())
         {
-            var copy = new MemoryStream();
-            read.CopyTo(copy);
-            File.WriteAllBytes(snapshot, [.. copy.ToArray(), .. SHA256.HashData(copy.ToArray())]);
+            byte[] copy = new byte[read.SizeBytes];
+            read.ReadPrefetched(0, copy);
+            File.WriteAllBytes(snapshot, [.. copy, .. SHA256.HashData(copy)]);
         }
         using var status = JsonDocument.Parse(RealEtcd.RunCtl("snapshot", "status", snapshot, "-w", "json"));
         // From tests/Golden/README.md, "snapshot status of the snapshot files".

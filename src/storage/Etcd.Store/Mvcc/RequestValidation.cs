@@ -30,12 +30,6 @@ public static class RequestValidation
 
     public static EtcdError? DeleteRange(ReadOnlySpan<byte> request) => Guard(request, static bytes => Check(DeleteRangeRequestFields.Parse(bytes)));
 
-    public static EtcdError? Compaction(ReadOnlySpan<byte> request) => Guard(request, static bytes =>
-    {
-        CompactionRequestFields.Parse(bytes);
-        return null;
-    });
-
     /// <param name="request">Encoded TxnRequest.</param>
     /// <param name="maxOperations"><c>--max-txn-ops</c>.</param>
     public static EtcdError? Txn(ReadOnlySpan<byte> request, int maxOperations)

@@ -9,7 +9,7 @@ namespace Etcd.Tls.OpenSsl;
 internal static unsafe partial class LibSsl
 {
     public const int VerifyPeer = 1, VerifyFailIfNoPeerCertificate = 2;
-    public const int ErrorWantRead = 2, ErrorSyscall = 5, ErrorZeroReturn = 6;
+    public const int ErrorWantRead = 2, ErrorZeroReturn = 6;
     public const int AlpnOk = 0, AlpnAlertFatal = 2, AlpnNone = 3;
 
     /// <summary>Results of a verification; each decides which alert goes out.</summary>

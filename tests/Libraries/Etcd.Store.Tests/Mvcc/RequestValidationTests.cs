@@ -92,7 +92,7 @@ public class RequestValidationTests
         EtcdError?[] refusals =
         [
             RequestValidation.Range(garbage), RequestValidation.Put(garbage), RequestValidation.DeleteRange(garbage),
-            RequestValidation.Txn(garbage, 128), RequestValidation.Compaction(garbage), RequestValidation.RangeStream(garbage),
+            RequestValidation.Txn(garbage, 128), RequestValidation.RangeStream(garbage),
         ];
         Assert.All(refusals, refusal => Assert.Equal(StatusCode.Internal, refusal?.Code));
         byte[] deep = [0x12, 0x03, 0x12, 0x01, 0xff]; // A txn with an operation with a put that is not one.

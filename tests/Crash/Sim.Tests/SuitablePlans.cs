@@ -30,11 +30,15 @@ internal static class SuitablePlans
         _ => true,
     };
 
-    /// <summary>The seed that is tried first, for bugs that take minutes to find. If it no longer finds its bug, the test only takes
+    /// <summary>The seed that is tried first, for bugs that take long to find. If it no longer finds its bug, the test only takes
     /// longer, and prints the seed that does.</summary>
     public static ulong LastFinderOf(PlantedBug? bug) => bug switch
     {
+        PlantedBug.CompactionDropsTombstone => 31,
+        PlantedBug.ExpiredCandidateWins => 29,
+        PlantedBug.ProposesAppliedRequestAgain => 30,
         PlantedBug.ReadsAloneDuringPromotion => 112,
+        PlantedBug.TransferWithoutEvidence => 58,
         PlantedBug.StalledLeaderExpiresLeases => 328,
         _ => 0,
     };

@@ -17,7 +17,8 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
 
     internal static SkippedLine DescribeInUnit(string path, int number, string line) => new(
         path, Setting().Match(line).Groups["name"].Value is [_, ..] name ? name : "that line", $"systemd skips {path} line {number}",
-        "correct or remove it. A line continues only if a backslash is its very last character, and only spaces and tabs are blanks")
+        "correct or remove it. A line continues only if a backslash is its very last character, only spaces and tabs are blanks, and "
+            + "a variable has no blanks around =")
     {
         IsMembers = !OtherSetting().IsMatch(line),
     };

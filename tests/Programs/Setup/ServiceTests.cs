@@ -52,6 +52,8 @@ public sealed class ServiceTests
     [InlineData(@"ExecStart=/usr/bin/etcd \\ \n  --client-cert-auth", "line 4; the service would lack client-cert-auth")]
     [InlineData(@"ExecStart=/usr/bin/etcd \\\n\302\240--client-cert-auth", "is not a valid flag")]
     [InlineData(@"ExecStart=/usr/bin/etcd\n\343\200\200EnvironmentFile=/etc/tls", "line 4; the service would lack EnvironmentFile")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=A=b \\\nEnvironmentFile=/etc/secret", "line EnvironmentFile= for a variable")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS = secret", "would lack Environment$")]
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnviromentFile=-/etc/tls", "line 4; the service would lack EnviromentFile")]
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack Environment")]
     public void Check_OfAUnitThatSystemdReadsOtherwise_Fails_AndShowsNoValue(string lines, string problem) => Run($"""
@@ -70,6 +72,13 @@ public sealed class ServiceTests
     public void Check_OfASkippedLineWithoutASettingOfTheMember_OnlyWarns() => Run("""
         install -d -o etcd /var/lib/etcd; drop_in "$(printf 'Restart=always # mine\n[Unit]\nDocumentation=example.com/etcd')"
         /given/etcd check >said; says 'warning.*line 2'; says 'warning.*line 4'
+        """);
+
+    [Fact]
+    public void Check_WarnsOfAnIgnoredDropIn_AnUntriedCommand_AndAShellThatStays() => Run("""
+        install -d -o etcd /var/lib/etcd; touch /etc/systemd/system/etcd.service.d/override
+        drop_in "$(printf '%s\n' ExecStartPre=/bin/true ExecStart= 'ExecStart=/bin/sh -c /usr/bin/etcd')"; /given/etcd check >said
+        says 'warning.*ignores.*override'; says 'warning.*ExecStartPre= were not tried'; says 'warning.*write exec'
         """);
 
     [Theory]

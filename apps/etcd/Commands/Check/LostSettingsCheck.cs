@@ -35,7 +35,8 @@ internal static class LostSettingsCheck
     /// <summary>One problem for the lines of a file that have the same fix.</summary>
     public static IEnumerable<BootException> Explain(IEnumerable<SkippedLine> lines) =>
         lines.GroupBy(static line => (line.Path, line.Fix)).Select(static same => new BootException(
-            $"{same.First().Message}; the service would lack {string.Join(", ", same.Select(static line => line.Name))}", same.Key.Fix));
+            $"{same.First().Message}; the service would lack {string.Join(", ", same.Select(static line => line.Name).Distinct())}",
+            same.Key.Fix));
 
     /// <returns>Null if it has none, or an invalid one, which the trial reports.</returns>
     public static string? FindConfigFile(ServerLaunch service)

@@ -23,7 +23,7 @@ internal static class ServiceVerdict
             return report;
         RunningProcess? member = MemberProcess.FindIn(unit.Name);
         ParsedCommandLine? parsed = TryParse(service);
-        report = LostSettingsCheck.AddFindings(report, service, parsed?.Options);
+        report = UnitSlips.AddFindings(LostSettingsCheck.AddFindings(report, service, parsed?.Options), service.Unit);
         ServerOptions? options = parsed is { Failure: null } ? parsed.Options : null;
         IEnumerable<string> paths = options is null ? [] : NextBoot.PathsOf(options, service.Variables.GetValueOrDefault);
         // The trial has named the files whose lack has stopped it.

@@ -85,7 +85,8 @@ public sealed class ServiceTests
     [InlineData("ExecStart=/usr/bin/etcd --name b", "more than one ExecStart")]
     [InlineData("WorkingDirectory=relative", "fatal error")]
     public void Check_OfAUnitThatSystemdRejects_Fails_AlsoBeforeItIsInstalled(string line, string problem) => Run($"""
-        printf '%s\n' [Service] 'ExecStart=/usr/bin/etcd --data-dir /srv/a' '{line}' >/srv/draft.service
+        printf '%s\n' [Service] 'ExecStart=/usr/bin/etcd --data-dir /srv/a' >/srv/draft.service; /given/etcd check --unit /srv/draft.service
+        echo '{line}' >>/srv/draft.service
         fails /given/etcd check --unit /srv/draft.service; says 'systemd would not start the unit.*{problem}'
         """);
 

@@ -5,11 +5,12 @@ namespace Etcd.Cryptography;
 
 /// <summary>The OpenSSL of this machine. On Linux the framework needs it for every certificate, key, hash and random number, and ends the process
 /// where there is none. What works without TLS uses <see cref="Digest"/> and <see cref="SecureRandom"/>; what cannot asks here first.</summary>
-public static class OpenSslLibrary
+public static partial class OpenSslLibrary
 {
     internal const string Crypto3 = "libcrypto.so.3";
 
-    /// <summary>In an import, this name stands for the libcrypto that the framework has loaded, of whatever version.</summary>
+    /// <summary>In an import of this assembly, this name stands for the libcrypto that the framework has loaded, of whatever version.
+    /// </summary>
     internal const string Crypto = "libcrypto-of-the-framework";
 
     private static readonly Lazy<nint> s_crypto3 =
@@ -60,6 +61,12 @@ public static class OpenSslLibrary
     /// <returns>The address of a function of <see cref="Crypto3"/>; 0 if either is missing.</returns>
     internal static nint FindFunction(string name) =>
         HasCrypto3 && NativeLibrary.TryGetExport(s_crypto3.Value, name, out nint address) ? address : 0;
+
+    [LibraryImport(Crypto)]
+    internal static partial int X509_up_ref(nint certificate);
+
+    [LibraryImport(Crypto)]
+    internal static partial void X509_free(nint certificate);
 
     /// <summary>Loads a library of the version that the framework uses.</summary>
     private static bool TryLoad(string name, out nint library)

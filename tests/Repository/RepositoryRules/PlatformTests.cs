@@ -13,7 +13,6 @@ public sealed class PlatformTests
     [
         "apps/cfssl/Store/SystemSqlite.cs",
         "src/base/Etcd.Cryptography/Aes256Gcm.cs",
-        "src/base/Etcd.Certificates/Keys/TlsContexts.cs",
         "src/base/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
         "src/base/Etcd.Cryptography/OpenSslKey.cs",
         "src/base/Etcd.Cryptography/OpenSslLibrary.cs",

@@ -16,7 +16,7 @@ namespace Etcd.Certificates.Keys;
 /// <remarks>OpenSSL does the handshake, but the framework hands it only RSA keys, and ECDSA keys whose certificate has a usage for signing.
 /// For any other key, the context is made for a stand-in with a throwaway key, and its two OpenSSL objects are exchanged before anybody
 /// uses it. <see cref="SslStreamCertificateContext.TargetCertificate"/> stays the stand-in, which has the same subject and dates.</remarks>
-public static partial class TlsContexts
+public static class TlsContexts
 {
     private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
 
@@ -81,14 +81,14 @@ public static partial class TlsContexts
         SslStreamCertificateContext context = WithChain(StandInFor(certificate), intermediates);
         if (typeof(SslStreamCertificateContext).GetField("CertificateHandle", Internal)?.GetValue(context) is not SafeHandle shown
             || typeof(SslStreamCertificateContext).GetField("KeyHandle", Internal)?.GetValue(context) is not SafeEvpPKeyHandle signing
-            || X509_up_ref(certificate.Handle) != 1)
+            || OpenSslLibrary.X509_up_ref(certificate.Handle) != 1)
         {
             OpenSslKey.EVP_PKEY_free(key);
             throw new CryptographicException(
                 $"cannot be used for TLS with .NET {Environment.Version}: use an RSA key, or ECDSA for signing");
         }
         // Each handle owns one reference, before and after.
-        X509_free(Exchange(shown, certificate.Handle));
+        OpenSslLibrary.X509_free(Exchange(shown, certificate.Handle));
         OpenSslKey.EVP_PKEY_free(Exchange(signing, key));
         GC.KeepAlive(certificate);
         return context;
@@ -128,10 +128,4 @@ public static partial class TlsContexts
     [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
     private static extern SslStreamCertificateContext NewContext(
         X509Certificate2 target, ReadOnlyCollection<X509Certificate2> intermediates, SslCertificateTrust? trust);
-
-    [LibraryImport(OpenSslLibrary.Crypto)]
-    private static partial int X509_up_ref(nint certificate);
-
-    [LibraryImport(OpenSslLibrary.Crypto)]
-    private static partial void X509_free(nint certificate);
 }

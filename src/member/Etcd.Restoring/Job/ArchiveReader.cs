@@ -3,6 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Restoring.Offline;
 using Etcd.Store.AtRest;
@@ -16,6 +17,7 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
     private IReadOnlyList<Timeline> _timelines = [];
     private RecoveryPlan? _plan;
     private NewestSetup? _setup, _ownSetup;
+    private ArchivedSetup? _passedOver;
 
     private RecoveryTarget Moment => _pinned is null ? source.Moment : new() { Timeline = _pinned.Timeline, Index = _pinned.Index };
 
@@ -55,6 +57,8 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         (ulong index, TimelineName name) = (state.Index, timeline.Name);
         (StoredContent content, LaterClients? later) =
             draft.Close(state, _ownSetup?.IfAfter(timeline, index), _setup == _ownSetup ? null : _setup?.Content);
+        if (_passedOver is not null)
+            ReportRevived(content, _setup!, _passedOver);
         if (later is { WithoutPassword: [_, ..] users })
         {
             context.LeaveUndone(
@@ -88,40 +92,50 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
             return Find(_pinned.Clients?.Timeline) is { } used ? await NewestSetup.FindAsync(used, [], context, cancellationToken) : null;
         // An operator who names a timeline may be rejecting the later ones.
         NewestSetup? setup = await NewestSetup.FindAsync(restored, Moment.Timeline is null ? _timelines : [], context, cancellationToken);
-        if (setup?.Stored.Header.Timeline is { } found && found != _timelines[^1].Name && !context.Request.IsCopy
-            && await FindRevivedAsync(setup.Content, cancellationToken) is { } revived)
-        {
-            context.LeaveUndone($"the CAs and clients are those at the end of timeline {found.Number}, and {revived}");
-        }
+        if (setup is not null && setup.Stored.Header.Timeline != _timelines[^1].Name && !context.Request.IsCopy)
+            _passedOver = await FindPassedOverAsync(setup, cancellationToken);
         return setup;
     }
 
-    /// <returns>The access that the newest timeline has ended and this set-up gives back, with the remedy; null if there is none.</returns>
-    private async Task<string?> FindRevivedAsync(ArchivedSetup used, CancellationToken cancellationToken)
+    /// <returns>The newest set-up, if it is a later one of the same cluster.</returns>
+    private async Task<ArchivedSetup?> FindPassedOverAsync(NewestSetup used, CancellationToken cancellationToken)
     {
-        ArchivedSetup? later;
         try
         {
-            later = (await NewestSetup.FindAsync(_timelines[^1], _timelines, context, cancellationToken))?.Content;
+            return await NewestSetup.FindAsync(_timelines[^1], _timelines, context, cancellationToken) is { } later
+                && later.Stored.Header.Timeline != used.Stored.Header.Timeline && later.Content.CaLineage == used.Content.CaLineage
+                    ? later.Content
+                    : null;
         }
         catch (KeyException)
         {
-            return "the key does not open the later ones. If you have removed clients or rotated the CAs since, do that again";
-        }
-        if (later is null || later.CaLineage != used.CaLineage)
+            ReportRevived(
+                used, "the key does not open the later ones. If you have removed clients or rotated the CAs since, do that again");
             return null;
+        }
+    }
+
+    /// <summary>Names the access that a later timeline has ended and this restore gives back, with the remedy.</summary>
+    /// <param name="restored">The data decides, because a timeline's last set-up may lack the changes of its last seconds.</param>
+    private void ReportRevived(StoredContent restored, NewestSetup used, ArchivedSetup later)
+    {
         List<string> ended = [];
-        if (LaterClients.FindRemoved(used.Users, used.ClientRoles, later.Users, later.ClientRoles) is [_, ..] removed)
+        if (LaterClients.FindRemoved(restored.Users, restored.Roles, later.Users, later.ClientRoles) is [_, ..] removed)
             ended.Add($"a later one lacks {string.Join(", ", removed)}: if you have removed them, run `etcdctl client remove` again");
         string[] revocations = LaterClients.FindRevocations(
-            (used.Administrators, used.ClientRoles, used.List), (later.Administrators, later.Users, later.List));
+            (restored.Administrators, restored.Roles, restored.GrantedKeys[IssuedList.RoleName]),
+            (later.Administrators, later.Users, later.List));
         ended.AddRange(revocations.Select(static command => $"a later one has ended a right: run `{command}` again"));
-        ended.AddRange(LaterClients.FindFormerPasswords(used.PasswordHashes, later.PasswordHashes)
+        ended.AddRange(LaterClients.FindFormerPasswords(restored.PasswordHashes, later.PasswordHashes)
             .Select(static command => $"a later one has another password: run `{command}` again"));
-        if (later.CaPin != used.CaPin || later.PeerCaGeneration != used.PeerCaGeneration)
+        if (later.CaPin != used.Content.CaPin || later.PeerCaGeneration != used.Content.PeerCaGeneration)
             ended.Add("a later one has newer CAs: run `etcdctl pki rotate` again");
-        return ended.Count > 0 ? string.Join("; ", ended) : null;
+        if (ended.Count > 0)
+            ReportRevived(used, string.Join("; ", ended));
     }
+
+    private void ReportRevived(NewestSetup used, string what) =>
+        context.LeaveUndone($"the CAs and clients are those at the end of timeline {used.Stored.Header.Timeline.Number}, and {what}");
 
     /// <summary>Rejects the timeline of a drill that ran while this member's cluster was down. No overlap in time shows that.</summary>
     /// <param name="member">The folder of the data that is to be replaced.</param>

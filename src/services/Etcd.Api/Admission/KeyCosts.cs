@@ -54,7 +54,7 @@ internal static class KeyCosts
 
         public void Visit(in NamedRange range)
         {
-            KeptValueBytes += range.KeepsValue ? (long)(KeptValueCopies * member.Kv.PairBytes(range.Key)) : 0;
+            KeptValueBytes += range.KeepsValue ? (long)(KeptValueCopies * member.Kv.SizeOf(range.Key, []).LiveBytes) : 0;
             ListedBytes += range.IsShown && isTxn ? OperationBytes : 0;
             if (range.RangeEnd.IsEmpty)
                 return;

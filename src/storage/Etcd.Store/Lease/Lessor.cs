@@ -22,7 +22,8 @@ public sealed class Lessor : ILeaseKeys
     /// <summary>From so many leases on, a new leader spreads their expiries.</summary>
     private static int SpreadLeases => Limit.Of(RevokesPerSecond, least: 4);
 
-    private const int LeaseBytes = 300, AttachedKeyBytes = 200;
+    /// <summary>The memory of a lease, and of a key on it besides the key's bytes.</summary>
+    public const int LeaseBytes = 300, AttachedKeyBytes = 200;
 
     // Smaller leases are revoked within the memory that any batch of writes may take.
     private const int LargeLeaseKeys = 512;

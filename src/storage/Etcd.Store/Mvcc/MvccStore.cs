@@ -364,20 +364,21 @@ public sealed class MvccStore : IDisposable
         }
     }
 
-    /// <summary>Returns the size of a key's current key-value record; 0 if the key does not exist.</summary>
-    public int PairBytes(ReadOnlySpan<byte> key)
+    /// <summary>Sums what a key or a range takes at the published revision. It takes as long as looking up two keys.</summary>
+    /// <param name="rangeEnd">As in a request.</param>
+    public KeySizes SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
-        IndexSnapshot index = PinIndex();
-        BackendView records = _backend.Pin().ToLenient();
+        var range = new KeyRange(key, rangeEnd);
+        IndexSnapshot snapshot = PinIndex();
         try
         {
-            var finder = new RecordFinder(records) { SkipsValues = true };
-            return index.View.TryFind(key, out KeyEntry entry) && finder.TryFind(entry.Mod, out RecordPlace place) ? place.Bytes : 0;
+            return !range.IsSingle ? snapshot.View.SizesOf(range.Key, range.End, range.HasEnd)
+                : snapshot.View.TryFind(key, out KeyEntry entry) ? snapshot.View.SizesOf(entry, key.Length)
+                : default;
         }
         finally
         {
-            index.Unpin();
-            records.Unpin();
+            snapshot.Unpin();
         }
     }
 

@@ -34,7 +34,7 @@ public sealed class ReadOnlyKv(MvccStore store)
     public long DeletionBytes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long enough) =>
         store.DeletionBytes(key, rangeEnd, enough);
 
-    public int PairBytes(ReadOnlySpan<byte> key) => store.PairBytes(key);
+    public KeySizes SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => store.SizeOf(key, rangeEnd);
 
     public EtcdError? HashKv(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default) =>
         store.HashKv(revision, out hash, cancellationToken);

@@ -15,12 +15,13 @@ internal sealed class StoreLoader(KeyIndex index, BackendView records, ILeaseKey
     {
         RecordCursor cursor = records.Scan(new Revision(1, 0));
         while (cursor.MoveNext())
-            Add(cursor.Revision, cursor.IsTombstone, KeyValueFields.Parse(cursor.Value));
+            Add(cursor.Revision, cursor.IsTombstone, cursor.Value);
         return Math.Max(_lastMain, compactedRevision);
     }
 
-    private void Add(Revision revision, bool tombstone, in KeyValueFields fields)
+    private void Add(Revision revision, bool tombstone, ReadOnlySpan<byte> record)
     {
+        KeyValueFields fields = KeyValueFields.Parse(record);
         _lastMain = revision.Main;
         bool known = index.Seek(fields.Key, out KeyEntry entry);
         // Record by record, as when they were written: a table of all leased keys would need memory that the writes did not.
@@ -42,6 +43,7 @@ internal sealed class StoreLoader(KeyIndex index, BackendView records, ILeaseKey
         entry.ModSub = revision.Sub;
         entry.IsTombstone = tombstone;
         entry.HasLease = !tombstone && fields.Lease != 0;
+        entry.RecordBytes = record.Length;
         index.Write(fields.Key, entry);
     }
 }

@@ -71,7 +71,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
             index.PushHistory(ref entry);
         entry.CreateMain = fields.CreateRevision;
         entry.Version = fields.Version;
-        Finish(key, ref entry, tombstone: false, lease != 0);
+        Finish(key, ref entry, record.Length, tombstone: false, lease != 0);
         if (lease != 0)
             leases.Attach(lease, KeyOf(record, key.Length)); // This also detaches it from any other lease.
         else if (old.HasLease)
@@ -126,7 +126,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         index.NoteDeletion(_main, key.Length);
         entry.CreateMain = 0;
         entry.Version = 0;
-        Finish(key, ref entry, tombstone: true, hasLease: false);
+        Finish(key, ref entry, record.Length, tombstone: true, hasLease: false);
         if (old.HasLease)
             leases.Detach(key);
         changes.Add(new Change(new Revision(_main, _sub), IsDelete: true, record, previous));
@@ -148,12 +148,13 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         return record;
     }
 
-    private void Finish(ReadOnlySpan<byte> key, ref KeyEntry entry, bool tombstone, bool hasLease)
+    private void Finish(ReadOnlySpan<byte> key, ref KeyEntry entry, int recordBytes, bool tombstone, bool hasLease)
     {
         entry.ModMain = _main;
         entry.ModSub = _sub;
         entry.IsTombstone = tombstone;
         entry.HasLease = hasLease;
+        entry.RecordBytes = recordBytes;
         index.Write(key, entry);
     }
 

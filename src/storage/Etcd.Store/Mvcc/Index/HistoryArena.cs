@@ -30,6 +30,7 @@ internal sealed class HistoryArena
     public KeyHistory Get(int id) => Get(Slabs, id);
 
     /// <summary>Adds a revision that is newer than all others.</summary>
+    /// <param name="revision">It counts only the bytes of its own record.</param>
     /// <returns>The id of a larger copy if the block was full; the old one stays as it is.</returns>
     public int Append(int id, PastRevision revision)
     {
@@ -41,7 +42,7 @@ internal sealed class HistoryArena
             id = Copy(block, count + 1);
             block = BlockOf(Slabs, id);
         }
-        block[count] = revision;
+        block[count] = count == 0 ? revision : revision.Moved(block[count - 1].BytesUpToHere);
         return id;
     }
 
@@ -49,7 +50,13 @@ internal sealed class HistoryArena
     public int Without(int id, int dropped)
     {
         int count = Get(id).Count;
-        return dropped >= count ? 0 : Copy(BlockOf(Slabs, id)[dropped..count], count - dropped);
+        if (dropped >= count)
+            return 0;
+        long droppedBytes = Get(id).SizesOfFirst(dropped).HistoryBytes;
+        int copy = Copy(BlockOf(Slabs, id)[dropped..count], count - dropped);
+        foreach (ref PastRevision kept in BlockOf(Slabs, copy)[..(count - dropped)])
+            kept = kept.Moved(-droppedBytes);
+        return copy;
     }
 
     /// <summary>Takes a block back that no view reaches any more.</summary>

@@ -37,7 +37,10 @@ internal ref struct IndexCursor
     public readonly KeyEntry Entry => _leaf.Entry(_slot);
 
     /// <summary>Length of the key at the position.</summary>
-    public readonly int KeyLength => _leaf.PrefixLength + SuffixLength + Rest.Length;
+    public readonly int KeyLength => _leaf.KeyLength(_slot, _view.LongKeys);
+
+    /// <summary>What the key at the position takes, with its history.</summary>
+    public readonly KeySizes Sizes => _view.SizesOf(Entry, KeyLength);
 
     /// <summary>The part of <see cref="KeyLength"/> that the key's page holds for it alone.</summary>
     public readonly int SuffixLength => _leaf.Suffix(_slot).Length;

@@ -11,7 +11,7 @@ namespace Etcd.Store.Mvcc.Index;
 ///
 /// slot:   one u64: bits 0..15 offset of the entry in the page, bits 16..30 length of its inline key bytes, bit 31 a long key,
 ///         bits 32..63 the first four of these bytes, big-endian, so that a search rarely has to look at the entry
-/// entry:  payload (leaf: KeyEntry, 32 bytes; branch: i32 child page, i32 live keys below it), then the inline key bytes
+/// entry:  payload (leaf: KeyEntry; branch: BranchEntry), then the inline key bytes
 ///         that follow the shared prefix, then for a long key the i32 id of its rest in LongKeys
 /// </code>
 /// Keys of up to <see cref="InlineKeyBytes"/> bytes are inline; of a longer one only that many bytes are. In a branch, slot 0
@@ -24,7 +24,6 @@ internal readonly ref struct IndexPage
     /// <summary>Key bytes that are kept in the page; a page of this size always has room for four such keys.</summary>
     public const int InlineKeyBytes = 252;
 
-    public const int BranchPayloadBytes = 8;
     public const int HeaderBytes = 10;
     public const int SlotBytes = 8;
     public const int LongIdBytes = 4;
@@ -53,7 +52,7 @@ internal readonly ref struct IndexPage
     /// <summary>Leaf with keys: building it again would gain no room.</summary>
     public bool IsPacked => Garbage == 0 && Suffix(0).CommonPrefixLength(Suffix(Count - 1)) == 0;
 
-    public int PayloadBytes => IsLeaf ? KeyEntry.Bytes : BranchPayloadBytes;
+    public int PayloadBytes => IsLeaf ? KeyEntry.Bytes : BranchEntry.Bytes;
 
     private int HeapStart
     {
@@ -88,10 +87,12 @@ internal readonly ref struct IndexPage
 
     public void SetChild(int slot, int child) => MemoryMarshal.Write(_bytes[EntryOffset(slot)..], child);
 
-    /// <summary>Keys below the child that exist now.</summary>
-    public int Live(int slot) => MemoryMarshal.Read<int>(_bytes[(EntryOffset(slot) + sizeof(int))..]);
+    public BranchEntry Branch(int slot) => MemoryMarshal.Read<BranchEntry>(_bytes[EntryOffset(slot)..]);
 
-    public void SetLive(int slot, int live) => MemoryMarshal.Write(_bytes[(EntryOffset(slot) + sizeof(int))..], live);
+    public void SetBranch(int slot, in BranchEntry branch) => MemoryMarshal.Write(_bytes[EntryOffset(slot)..], branch);
+
+    public int KeyLength(int slot, LongKeys longKeys) =>
+        PrefixLength + Suffix(slot).Length + (LongId(slot) is var longId and not 0 ? longKeys.Get(longId).Length : 0);
 
     public ReadOnlySpan<byte> Payload(int slot) => _bytes.Slice(EntryOffset(slot), PayloadBytes);
 
@@ -106,7 +107,7 @@ internal readonly ref struct IndexPage
     {
         int live = 0;
         for (int slot = 0; slot < slots; slot++)
-            live += IsLeaf ? Entry(slot).Live : Live(slot);
+            live += IsLeaf ? Entry(slot).Live : Branch(slot).Keys;
         return live;
     }
 

@@ -72,6 +72,18 @@ internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, HistoryAre
     /// <summary>As <see cref="CountLive"/>, with deleted keys. Visits the range's pages, but not their keys.</summary>
     public long CountAll(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd) => CountAll(Page(root), key, rangeEnd, hasEnd);
 
+    /// <summary>What a key takes, with its history.</summary>
+    public KeySizes SizesOf(in KeyEntry entry, int keyBytes) => entry.OwnSizes(keyBytes) + HistoryOf(entry).SizesBefore(entry.Mod);
+
+    /// <summary>What the keys of the half-open range take, without visiting them.</summary>
+    public KeySizes SizesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd) =>
+        !hasEnd ? SizesOf(Page(root)) - SizesBelow(key)
+        : key.SequenceCompareTo(rangeEnd) < 0 ? SizesBelow(rangeEnd) - SizesBelow(key)
+        : default;
+
+    /// <summary>What all keys in and below a page take.</summary>
+    public KeySizes SizesOf(IndexPage page) => SizesOf(page, page.Count);
+
     public IndexCursor Scan(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd) => new(this, key, rangeEnd, hasEnd);
 
     private long CountAll(IndexPage page, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd)
@@ -83,6 +95,27 @@ internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, HistoryAre
         for (int slot = first; slot <= last; slot++)
             count += CountAll(Page(page.Child(slot)), slot == first ? key : [], rangeEnd, hasEnd && slot == last);
         return count;
+    }
+
+    private KeySizes SizesOf(IndexPage page, int slots)
+    {
+        KeySizes sum = default;
+        for (int slot = 0; slot < slots; slot++)
+            sum += page.IsLeaf ? SizesOf(page.Entry(slot), page.KeyLength(slot, longKeys)) : page.Branch(slot).Sizes;
+        return sum;
+    }
+
+    private KeySizes SizesBelow(ReadOnlySpan<byte> key)
+    {
+        KeySizes sum = default;
+        IndexPage page = Page(root);
+        while (!page.IsLeaf)
+        {
+            int slot = page.ChildSlot(key, longKeys);
+            sum += SizesOf(page, slot);
+            page = Page(page.Child(slot));
+        }
+        return sum + SizesOf(page, page.LowerBound(key, longKeys, out _));
     }
 
     private long CountLiveBelow(ReadOnlySpan<byte> key)

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Etcd.Foundation;
 using Etcd.Store.Backend;
+using Etcd.Store.Lease;
 
 namespace Etcd.Store.Mvcc.Index;
 
@@ -12,6 +14,13 @@ internal struct KeyEntry
     /// <summary>Bytes that it takes in a page.</summary>
     public const int Bytes = 32;
 
+    /// <summary>The version and the size of the record share a word, which leaves room for 4 × 10^12 writes to one key.</summary>
+    private const int SizeBits = 22;
+
+    /// <summary>Sizes from here on are stored in KiB, rounded down, with this bit set.</summary>
+    private const int LargeSize = 1 << (SizeBits - 1);
+
+    private const ulong SizeMask = (1 << SizeBits) - 1;
     private const uint TombstoneBit = 1u << 31;
     private const uint LeaseBit = 1u << 30;
     private const uint HistoryMask = LeaseBit - 1;
@@ -22,8 +31,7 @@ internal struct KeyEntry
     /// <summary>Main part of the revision that created the key; 0 if the newest revision is a deletion.</summary>
     public long CreateMain;
 
-    /// <summary>Version at the newest revision, from 1; 0 if it is a deletion.</summary>
-    public long Version;
+    private ulong _versionAndSize;
 
     /// <summary>Newest revision, sub part.</summary>
     public int ModSub;
@@ -31,6 +39,24 @@ internal struct KeyEntry
     private uint _bits;
 
     public readonly Revision Mod => new(ModMain, ModSub);
+
+    /// <summary>Version at the newest revision, from 1; 0 if it is a deletion.</summary>
+    public long Version
+    {
+        readonly get => (long)(_versionAndSize >> SizeBits);
+        set
+        {
+            Invariant.Holds(value >>> (64 - SizeBits) == 0, "a key has more versions than the index can count");
+            _versionAndSize = ((ulong)value << SizeBits) | (_versionAndSize & SizeMask);
+        }
+    }
+
+    /// <summary>The size of the newest revision's record.</summary>
+    public int RecordBytes
+    {
+        readonly get => (int)(_versionAndSize & SizeMask) is var size && size < LargeSize ? size : (size - LargeSize) << 10;
+        set => _versionAndSize = (_versionAndSize & ~SizeMask) | (uint)(value < LargeSize ? value : LargeSize + (value >> 10));
+    }
 
     /// <summary>The newest revision is a deletion.</summary>
     public bool IsTombstone
@@ -55,4 +81,9 @@ internal struct KeyEntry
 
     /// <summary>1 if the key exists now, 0 if it is deleted.</summary>
     public readonly int Live => IsTombstone ? 0 : 1;
+
+    /// <summary>What the key takes without its <see cref="KeyHistory"/>.</summary>
+    public readonly KeySizes OwnSizes(int keyBytes) => new(
+        Live, IsTombstone ? 0 : RecordBytes, IsTombstone ? RecordBytes : 0,
+        Bytes + IndexPage.SlotBytes + keyBytes + (HasLease ? Lessor.AttachedKeyBytes + keyBytes : 0));
 }

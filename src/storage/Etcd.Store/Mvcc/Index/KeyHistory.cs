@@ -29,6 +29,17 @@ internal readonly ref struct KeyHistory(ReadOnlySpan<PastRevision> items)
         return count > 0;
     }
 
+    /// <summary>What the revisions before this one take. Those that the writer appends meanwhile are not before an entry's newest.</summary>
+    public KeySizes SizesBefore(Revision newest)
+    {
+        int count = CountUpTo(newest.Main - 1);
+        while (count < _items.Length && _items[count].Revision.CompareTo(newest) < 0)
+            count++;
+        return SizesOfFirst(count);
+    }
+
+    public KeySizes SizesOfFirst(int count) => count == 0 ? default : PastRevision.SizesOf(count, _items[count - 1].BytesUpToHere);
+
     /// <summary>Revisions whose main part is at most <paramref name="main"/>.</summary>
     public int CountUpTo(long main)
     {
@@ -48,16 +59,25 @@ internal readonly ref struct KeyHistory(ReadOnlySpan<PastRevision> items)
 }
 
 /// <summary>An item of a <see cref="KeyHistory"/>.</summary>
-[StructLayout(LayoutKind.Sequential, Pack = 4)]
-internal readonly struct PastRevision(Revision revision, bool tombstone)
+/// <param name="bytesUpToHere">The size of its record and of all before it in the history, so that a sum takes one look.</param>
+[StructLayout(LayoutKind.Sequential, Pack = 2)]
+internal readonly struct PastRevision(Revision revision, bool tombstone, long bytesUpToHere)
 {
-    public const int Bytes = 12;
-    public static readonly PastRevision Unused = new(new Revision(long.MaxValue, 0), tombstone: false);
+    public const int Bytes = 18;
+    public static readonly PastRevision Unused = new(new Revision(long.MaxValue, int.MaxValue), tombstone: false, bytesUpToHere: 0);
     private const uint TombstoneBit = 1u << 31;
     public readonly long Main = revision.Main;
     private readonly uint _subAndBit = (uint)revision.Sub | (tombstone ? TombstoneBit : 0);
+    private readonly uint _lowBytes = (uint)bytesUpToHere;
+    private readonly ushort _highBytes = (ushort)(bytesUpToHere >> 32);
 
     public Revision Revision => new(Main, (int)(_subAndBit & ~TombstoneBit));
 
     public bool IsTombstone => (_subAndBit & TombstoneBit) != 0;
+
+    public long BytesUpToHere => ((long)_highBytes << 32) | _lowBytes;
+
+    public static KeySizes SizesOf(int revisions, long recordBytes) => new(Keys: 0, LiveBytes: 0, recordBytes, (long)revisions * Bytes);
+
+    public PastRevision Moved(long byBytes) => new(Revision, IsTombstone, BytesUpToHere + byBytes);
 }

@@ -30,6 +30,8 @@ internal sealed class KeyIndex
     private long _longKeyBytes;
     private long _historyBytes;
     private (long Main, long Bytes) _lastDeletion;
+    // What the history of the key that was sought last has gained or lost since. The next Write adds it to the branches.
+    private KeySizes _historyChange;
     private int _root;
     private RetiredItems _retired = new();
     private IndexSnapshot _current;
@@ -114,11 +116,12 @@ internal sealed class KeyIndex
         int slot = _slots[_leafLevel];
         if (_found)
         {
-            AddLive(entry.Live - leaf.Entry(slot).Live);
+            AddSizes(entry.OwnSizes(key.Length) - leaf.Entry(slot).OwnSizes(key.Length) + _historyChange);
+            _historyChange = default;
             leaf.SetEntry(slot, entry);
             return;
         }
-        AddLive(entry.Live);
+        AddSizes(entry.OwnSizes(key.Length));
         LongestKeyBytes = Math.Max(LongestKeyBytes, key.Length);
         ReadOnlySpan<byte> inline = Inline(key);
         int longId = AddLongKey(key);
@@ -137,7 +140,7 @@ internal sealed class KeyIndex
         IndexPage leaf = _arena.Page(_pages[_leafLevel]);
         int slot = _slots[_leafLevel];
         KeyEntry entry = leaf.Entry(slot);
-        AddLive(-entry.Live);
+        AddSizes(default(KeySizes) - View.SizesOf(entry, leaf.KeyLength(slot, View.LongKeys)));
         SetHistory(ref entry, 0);
         RetireLongKey(leaf.LongId(slot));
         leaf.Remove(slot);
@@ -146,7 +149,11 @@ internal sealed class KeyIndex
     }
 
     /// <summary>Moves the entry's newest revision into its history, before a newer one takes its place.</summary>
-    public void PushHistory(ref KeyEntry entry) => SetHistory(ref entry, _histories.Append(entry.History, new PastRevision(entry.Mod, entry.IsTombstone)));
+    public void PushHistory(ref KeyEntry entry)
+    {
+        _historyChange += PastRevision.SizesOf(revisions: 1, entry.RecordBytes);
+        SetHistory(ref entry, _histories.Append(entry.History, new PastRevision(entry.Mod, entry.IsTombstone, entry.RecordBytes)));
+    }
 
     /// <summary>For <see cref="UsedBytes"/>. Pages are taken to be half full.</summary>
     public void NoteDeletion(long main, int keyBytes) =>
@@ -157,8 +164,8 @@ internal sealed class KeyIndex
     /// <summary>Drops the first revisions of the entry's history. Readers of published snapshots still see them.</summary>
     public void TrimHistory(ref KeyEntry entry, int dropped)
     {
-        if (dropped > 0)
-            SetHistory(ref entry, _histories.Without(entry.History, dropped));
+        _historyChange -= HistoryOf(entry).SizesOfFirst(dropped);
+        SetHistory(ref entry, _histories.Without(entry.History, dropped));
     }
 
     /// <summary>Makes everything written so far the state that readers get, and reuses what none of them can reach.</summary>
@@ -282,14 +289,13 @@ internal sealed class KeyIndex
         }
     }
 
-    private void AddLive(int change)
+    private void AddSizes(in KeySizes change)
     {
-        if (change == 0)
-            return;
         for (int level = 0; level < _leafLevel; level++)
         {
             IndexPage branch = _arena.Page(_pages[level]);
-            branch.SetLive(_slots[level], branch.Live(_slots[level]) + change);
+            BranchEntry old = branch.Branch(_slots[level]);
+            branch.SetBranch(_slots[level], new BranchEntry(old.Child, old.Sizes + change));
         }
     }
 
@@ -317,7 +323,7 @@ internal sealed class KeyIndex
         _scratch.Build(left, 0, cut);
         _scratch.Build(right, cut, _scratch.Count);
         (byte[] separator, int separatorId) = leaf ? ShortestSeparator(cut) : (_scratch.InlineKey(cut).ToArray(), _scratch.LongId(cut));
-        InsertChild(level, left.CountLive(left.Count), separator, separatorId, rightPage, right.CountLive(right.Count));
+        InsertChild(level, separator, separatorId, rightPage);
     }
 
     // The full page stays as it is. The next one takes over its prefix: a longer one would have to be cut, key after key.
@@ -329,7 +335,7 @@ internal sealed class KeyIndex
         next.Clear(leaf: true, full.Prefix);
         next.Append(0, suffix, longId: 0, payload);
         int sharedBytes = full.PrefixLength + suffix.CommonPrefixLength(full.Suffix(full.Count - 1));
-        InsertChild(_leafLevel, full.CountLive(full.Count), key[..(sharedBytes + 1)], separatorId: 0, nextPage, next.CountLive(1));
+        InsertChild(_leafLevel, key[..(sharedBytes + 1)], separatorId: 0, nextPage);
     }
 
     private int ChooseCut(int inserted, bool ascending)
@@ -367,32 +373,30 @@ internal sealed class KeyIndex
         ? _scratch.InlineKey(index)
         : (byte[])[.. _scratch.InlineKey(index), .. _longKeys.Get(_scratch.LongId(index))];
 
-    private void InsertChild(int level, int leftLive, ReadOnlySpan<byte> separator, int separatorId, int rightPage, int rightLive)
+    // Tells the parent that the page at this level was split.
+    private void InsertChild(int level, ReadOnlySpan<byte> separator, int separatorId, int rightPage)
     {
-        Span<byte> payload = stackalloc byte[IndexPage.BranchPayloadBytes];
+        BranchEntry left = BranchTo(_pages[level]), right = BranchTo(rightPage);
         if (level == 0)
         {
-            int oldRoot = _root;
             _root = _arena.Allocate();
             IndexPage root = _arena.Page(_root);
             root.Clear(leaf: false, prefix: default);
-            root.Append(0, default, 0, BranchPayload(payload, oldRoot, leftLive));
-            root.Append(1, separator, separatorId, BranchPayload(payload, rightPage, rightLive));
+            root.Append(0, default, 0, PayloadOf(in left));
+            root.Append(1, separator, separatorId, PayloadOf(in right));
             return;
         }
         IndexPage parent = _arena.Page(_pages[level - 1]);
         int slot = _slots[level - 1];
-        parent.SetLive(slot, leftLive);
-        if (!parent.TryInsert(slot + 1, separator, separatorId, BranchPayload(payload, rightPage, rightLive)))
-            InsertBySplitting(level - 1, slot + 1, separator, separatorId, payload);
+        parent.SetBranch(slot, left);
+        if (!parent.TryInsert(slot + 1, separator, separatorId, PayloadOf(in right)))
+            InsertBySplitting(level - 1, slot + 1, separator, separatorId, PayloadOf(in right));
     }
 
-    private static Span<byte> BranchPayload(Span<byte> payload, int child, int live)
-    {
-        MemoryMarshal.Write(payload, child);
-        MemoryMarshal.Write(payload[sizeof(int)..], live);
-        return payload;
-    }
+    private BranchEntry BranchTo(int page) => new(page, View.SizesOf(_arena.Page(page)));
+
+    private static ReadOnlySpan<byte> PayloadOf(ref readonly BranchEntry branch) =>
+        MemoryMarshal.AsBytes(new ReadOnlySpan<BranchEntry>(in branch));
 
     // After an entry went out of the page at this level.
     private void Shrink(int level)
@@ -459,10 +463,9 @@ internal sealed class KeyIndex
         DropPage(merged == leftPage ? rightPage : leftPage);
         if (left.IsLeaf)
             RetireLongKey(separatorId);
-        int live = parent.Live(leftSlot) + parent.Live(leftSlot + 1);
+        KeySizes both = parent.Branch(leftSlot).Sizes + parent.Branch(leftSlot + 1).Sizes;
         parent.Remove(leftSlot + 1);
-        parent.SetChild(leftSlot, merged);
-        parent.SetLive(leftSlot, live);
+        parent.SetBranch(leftSlot, new BranchEntry(merged, both));
         return true;
     }
 }

@@ -26,7 +26,7 @@ public sealed class HistoryArenaProperties
         {
             int key = random.Next(keys);
             expected[key].Add(main);
-            Set(key, arena.Append(ids[key], new PastRevision(new Revision(main, key), tombstone: main % 3 == 0)));
+            Set(key, arena.Append(ids[key], new PastRevision(new Revision(main, key), tombstone: main % 3 == 0, main << 14)));
             if (random.Next(appendsPerTrim) != 0)
                 continue;
             int dropped = 1 + random.Next(expected[key].Count);
@@ -38,6 +38,7 @@ public sealed class HistoryArenaProperties
             Assert.Equal(
                 expected[key].Select(main => (new Revision(main, key), main % 3 == 0)),
                 Enumerable.Range(0, arena.Get(ids[key]).Count).Select(index => arena.Get(ids[key])[index]));
+            Assert.Equal(expected[key].Sum() << 14, arena.Get(ids[key]).SizesOfFirst(expected[key].Count).HistoryBytes);
             Set(key, 0);
         }
         Assert.Equal(0, arena.Count);

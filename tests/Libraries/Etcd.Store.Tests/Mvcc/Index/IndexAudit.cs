@@ -41,7 +41,8 @@ internal static class IndexAudit
             byte[] childFrom = slot == 0 ? from : KeyOf(view, page, slot);
             byte[]? childTo = slot + 1 < page.Count ? KeyOf(view, page, slot + 1) : to;
             int childLive = Walk(view, page.Child(slot), childFrom, childTo, depth + 1, pages, ref leafDepth);
-            Assert.Equal(childLive, page.Live(slot));
+            Assert.Equal(childLive, page.Branch(slot).Keys);
+            Assert.Equal(view.SizesOf(view.Page(page.Child(slot))), page.Branch(slot).Sizes);
             live += childLive;
         }
         return live;

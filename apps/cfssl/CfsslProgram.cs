@@ -118,7 +118,7 @@ internal static class CfsslProgram
         catch (PkiException error)
         {
             console.Error.Write($"Failed to load config file: {error.Line}\n");
-            console.PrintCure(error);
+            console.PrintFix(error);
             return false;
         }
     }

@@ -38,10 +38,10 @@ public sealed record ToolConsole(Stream Input, TextWriter Out, TextWriter Error,
     public void PrintError(PkiException error)
     {
         Error.Write(error.Line + "\n");
-        PrintCure(error);
+        PrintFix(error);
     }
 
-    public void PrintCure(PkiException error)
+    public void PrintFix(PkiException error)
     {
         if (error.Fix is { Length: > 0 } fix)
             Error.Write($"hint: {fix}\n");

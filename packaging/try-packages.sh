@@ -128,6 +128,13 @@ pasted_lines() {
   paste 'ExecStart=/usr/bin/etcd \\ \n  --log-level=warn'
   check 'a blank after a backslash' 'old program keeps running' install ./etcd.deb
   check 'leaves the member running' world inside etcdctl get hello
+  paste 'ExecStart=/bin/sh -c /usr/bin/etcd'
+  check 'so does a shell without exec' 'write exec' install ./etcd.deb
+  paste 'ExecStart=/usr/bin/etcd\nExecStartPre=/bin/mkdir /run/own'
+  check 'and a new command' 'own.conf has changed.*ExecStartPre=' install ./etcd.deb
+  check 'which would have failed' world inside etcdctl get hello
+  inside systemctl stop etcd
+  check 'a failed start gives its own reason' 'mkdir: cannot create' install ./etcd.deb
   halt
 }
 

@@ -19,6 +19,10 @@ public sealed record ServerLaunch(
     /// <summary>Whether the unit starts another program, which may give etcd any arguments.</summary>
     public bool StartsScript { get; private init; }
 
+    /// <summary>systemd is asked once for a command. The drop-ins that our commands write change neither the unit's command, its user nor
+    /// its environment files, which are read anew at each use.</summary>
+    private static UnitFiles UsualFiles => field ??= UnitFiles.Ask(UsualUnit);
+
     public static ServerLaunch FromConfigFile(string path, IReadOnlyDictionary<string, string> variables) =>
         new(path, ["--config-file", path], variables);
 
@@ -38,7 +42,7 @@ public sealed record ServerLaunch(
     {
         try
         {
-            return FromUnit(UsualUnit);
+            return FromUnitFiles(UsualFiles).WithoutPlaceholders();
         }
         catch (SettingsException)
         {

@@ -23,6 +23,9 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
         ["ConfigurationDirectory"] = "/etc",
     };
 
+    /// <summary>The settings whose commands run at a start besides the server, and make it fail if they do.</summary>
+    public static IReadOnlyList<string> OtherCommands { get; } = ["ExecCondition", "ExecStartPre", "ExecStartPost"];
+
     public string Name => Files.Name;
 
     public string WorkingDirectory => Known(Files, "WorkingDirectory").LastOrDefault("/").TrimStart('-');
@@ -72,6 +75,10 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
     /// <summary>The characters before the program of an <c>ExecStart=</c> line.</summary>
     public static string PrefixOf(string start) => start[..^start.TrimStart('-', '+', '!', ':', '@').Length];
 
+    /// <returns>The program of a command's line; null if the command may fail.</returns>
+    public static string? NeededProgramOf(string line) =>
+        PrefixOf(line).Contains('-') ? null : Words(line[PrefixOf(line).Length..]).FirstOrDefault();
+
     /// <summary>The folders that systemd creates for one of the <see cref="FolderSettings"/>.</summary>
     public static IEnumerable<string> FoldersOf(UnitFiles files, string setting) =>
         files.Values(setting).SelectMany(Words).Select(name => $"{FolderSettings[setting]}/{name.Split(':')[0]}");
@@ -92,8 +99,7 @@ public sealed partial record ServiceUnit(UnitFiles Files, IReadOnlyList<string> 
         IEnumerable<string> All(params string[] keys) => keys.SelectMany(key => files.Values(key)).Where(static value => value[0] != '-');
         IEnumerable<string?> paths =
         [
-            .. All("ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost").Where(static line => !PrefixOf(line).Contains('-'))
-                .Select(static line => Words(line[PrefixOf(line).Length..]).FirstOrDefault()),
+            .. All([.. OtherCommands, "ExecStart"]).Select(NeededProgramOf),
             .. All("StandardOutput", "StandardError").Select(static value => Path.GetDirectoryName(value.Split(':', 2)[^1])),
             .. All("WorkingDirectory"),
             .. ((string[])["ReadWritePaths", "ReadOnlyPaths", "BindPaths", "BindReadOnlyPaths"]).SelectMany(key => files.Values(key))

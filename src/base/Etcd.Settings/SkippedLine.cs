@@ -15,12 +15,15 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
     /// <summary>Whether it is in the unit or a drop-in, and may have a flag, a variable, a file or the user of the member.</summary>
     public bool IsMembers { get; private init; }
 
+    /// <summary>Whether a name looks like a key of a unit that gives the member a flag, a variable, a file or its user.</summary>
+    public static bool IsKeyOfMember(string name) => UnitSetting().Match($"{name}=").Groups["member"].Success;
+
     internal static SkippedLine DescribeInUnit(string path, int number, string line) => new(
         path, Setting().Match(line).Groups["name"].Value is [_, ..] name ? name : "that line", $"systemd skips {path} line {number}",
         "correct or remove it. A line continues only if a backslash is its very last character, only spaces and tabs are blanks, and "
             + "a variable has no blanks around =")
     {
-        IsMembers = !OtherSetting().IsMatch(line),
+        IsMembers = UnitSetting().Match(line) is var setting && (!setting.Success || setting.Groups["member"].Success),
     };
 
     internal static SkippedLine Describe(string path, int number, string line, bool followsComment)
@@ -43,7 +46,10 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
     [GeneratedRegex("""(?<name>\w[\w-]*)["']?\s*[=:]|^\s*(--(?<name>[\w-]+)|(?<name>ETCD_\w+))""", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Setting();
 
-    [GeneratedRegex("""^(?!.*(ETCD_|--|[=\s"-]/))[ \t]*(?!Exec|Env|Us|Gr|Load|Set)[A-Z][A-Za-z]*[a-z]=""",
+    /// <summary>The one rule for which lines of a unit matter. A key counts by its beginning, because the rest may be misspelt. With any
+    /// other key, a value counts that has a path, a flag or a variable of etcd.</summary>
+    [GeneratedRegex(
+        """^[ \t]*(?=\w*[a-z])((?<member>Exec|Env|Us|Gr|Load|Set)|[A-Z])[A-Za-z]*=(?<member>(.*[=\s"-])?/|.*(ETCD_|--))?""",
         RegexOptions.ExplicitCapture, 10_000)]
-    private static partial Regex OtherSetting();
+    private static partial Regex UnitSetting();
 }

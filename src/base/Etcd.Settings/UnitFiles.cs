@@ -18,7 +18,7 @@ public sealed partial class UnitFiles
     /// <summary>The settings that systemd reports under their own names, and each value on a line.</summary>
     private static readonly string[] s_reported = ["EnvironmentFile", "User", "Group"];
 
-    private readonly (string Section, string Key, string Value)[] _lines;
+    private readonly (string Path, string Section, string Key, string Value)[] _lines;
     private readonly ILookup<string, string>? _bySystemd;
 
     /// <exception cref="SettingsException">A file is unreadable.</exception>
@@ -60,6 +60,9 @@ public sealed partial class UnitFiles
 
     internal IReadOnlyList<string> SearchedFolders { get; }
 
+    /// <summary>The first use starts the tool, unless <see cref="Ask"/> has done so.</summary>
+    internal UnitAnalysis Analysis { get => field ??= SystemdAnalyzer.Analyze(this); private init; }
+
     /// <summary>Whether systemd has not been asked, and a line is not a plain <c>Key=value</c>.</summary>
     internal bool IsInDoubt => _bySystemd is null && !_lines.All(static line => line.Key.All(IsOfKey) && line.Key is [not '-', ..]);
 
@@ -100,10 +103,10 @@ public sealed partial class UnitFiles
     public static UnitFiles Ask(string name)
     {
         UnitFiles own = Open(name);
-        ILookup<string, string> told = SystemdAnalyzer.Describe(own);
+        ILookup<string, string> told = own.Analysis.Values;
         bool isSameFile = told["Fragment Path"].Select(RealFileSystem.Instance.ResolvePath)
             .Contains(RealFileSystem.Instance.ResolvePath(own.Paths[0]));
-        return isSameFile ? new UnitFiles(own.Name, own.Paths[0], told) : own;
+        return isSameFile ? new UnitFiles(own.Name, own.Paths[0], told) { Analysis = own.Analysis } : own;
     }
 
     /// <param name="name">Or a path. A masked unit is passed over: people mask a service to keep it stopped.</param>
@@ -137,9 +140,12 @@ public sealed partial class UnitFiles
 
     /// <summary>The values of a setting, with specifiers replaced. An empty value takes back the earlier ones.</summary>
     public IEnumerable<string> Values(string key, string section = "[Service]") =>
-        _bySystemd is not null && s_reported.Contains(key) ? _bySystemd[key]
-        : _lines.Where(line => line.Section == section && line.Key == key).Select(static line => line.Value)
-            .Reverse().TakeWhile(static value => value.Length > 0).Reverse().Select(Specify);
+        _bySystemd is not null && s_reported.Contains(key) ? _bySystemd[key] : Lines(key, section).Select(static line => line.Value);
+
+    /// <summary>As <see cref="Values"/>, from the files alone, and each with the file that has it.</summary>
+    public IEnumerable<(string Path, string Value)> Lines(string key, string section = "[Service]") =>
+        _lines.Where(line => line.Section == section && line.Key == key)
+            .Reverse().TakeWhile(static line => line.Value.Length > 0).Reverse().Select(line => (line.Path, Specify(line.Value)));
 
     public bool IsOn(string key) => Values(key).LastOrDefault() is "yes" or "true" or "on" or "1";
 
@@ -148,7 +154,7 @@ public sealed partial class UnitFiles
 
     private static string TemplateOf(string name) => name.Split('@') is [var prefix, _] ? $"{prefix}@.service" : name;
 
-    private static IEnumerable<(string Section, string Key, string Value)> ReadLines(string path)
+    private static IEnumerable<(string Path, string Section, string Key, string Value)> ReadLines(string path)
     {
         IEnumerable<string> lines = EnvironmentFile.ReadLeniently(path).Split('\n')
             .Where(static line => line.TrimStart(' ', '\t') is not ['#' or ';', ..]);
@@ -159,7 +165,7 @@ public sealed partial class UnitFiles
             if (line is ['[', ..])
                 section = line;
             else if (line.Length > 0)
-                yield return line.Split('=', 2) is [var key, var value] ? (section, Trim(key), Trim(value)) : (section, "", line);
+                yield return line.Split('=', 2) is [var key, var text] ? (path, section, Trim(key), Trim(text)) : (path, section, "", line);
         }
 
         static string Trim(string text) => text.Trim(' ', '\t');

@@ -62,8 +62,8 @@ public sealed class ServiceTests
         """);
 
     [Fact]
-    public void Check_AdmitsCommentsInAnyEncoding_AndTheHardeningOfLaterReleases_ButNoValueThatIsNotText() => Run("""
-        install -d -o etcd /var/lib/etcd; printf '# \263\311\n' >$conf; drop_in "$(cat $conf; echo ProtectTomorrow=yes)"
+    public void Check_AdmitsCommentsInAnyEncoding_ButNoValueThatIsNotText() => Run("""
+        install -d -o etcd /var/lib/etcd; printf '# \263\311\n' >$conf; drop_in "$(cat $conf)"
         /given/etcd check >said; says 'Found no problem'
         printf 'ETCD_NAME=\263\311\n' >>$conf; fails /given/etcd check; says "$conf line 2 has bytes that are not UTF-8"
         """);
@@ -72,13 +72,38 @@ public sealed class ServiceTests
     public void Check_OfASkippedLineWithoutASettingOfTheMember_OnlyWarns() => Run("""
         install -d -o etcd /var/lib/etcd; drop_in "$(printf 'Restart=always # mine\n[Unit]\nDocumentation=example.com/etcd')"
         /given/etcd check >said; says 'warning.*line 2'; says 'warning.*line 4'
+        drop_in "$(printf 'ProtectSytem=strict\nRestrictTomorrowID=yes')"
+        /given/etcd check >said; says 'warning.*line 2'; says 'warning.*line 3'
         """);
 
     [Fact]
     public void Check_WarnsOfAnIgnoredDropIn_AnUntriedCommand_AndAShellThatStays() => Run("""
         install -d -o etcd /var/lib/etcd; touch /etc/systemd/system/etcd.service.d/override
         drop_in "$(printf '%s\n' ExecStartPre=/bin/true ExecStart= 'ExecStart=/bin/sh -c /usr/bin/etcd')"; /given/etcd check >said
-        says 'warning.*ignores.*override'; says 'warning.*ExecStartPre= were not tried'; says 'warning.*write exec'
+        says 'warning.*ignores.*override'; says 'warning.*ExecStartPre= were not tried'; says 'warning.*without exec'
+        """);
+
+    [Fact]
+    public void Check_OfAnUntriedCommand_FailsIfItHasChangedSinceTheMemberStarted() => Run("""
+        export ETCD_DATA_DIR=/var/lib/etcd/default; install -d -o etcd /var/lib/etcd; own=/etc/systemd/system/etcd.service.d
+        cp /bin/true /srv/prepare; drop_in "$(printf '%s\n' ExecStartPre=/srv/prepare ExecStartPre=/bin/true)"
+        printf '[Service]\nExecStartPost=/bin/false\n' >$own/post.off; sleep 0.1
+        setpriv --reuid etcd --regid etcd --clear-groups /given/etcd 2>log &
+        until grep -qs 'ready to serve' log; do kill -0 $!; sleep 0.1; done
+        touch /bin/true /lib/systemd/system/etcd.service; printf '[Service]\nExecStartPre=-/bin/false\n' >$own/optional.conf
+        /given/etcd check >said; says 'warning.*ExecStartPre= were not tried'
+        touch /srv/prepare; mv $own/post.off $own/post.conf
+        printf '%s\n' [Service] ExecStart= 'ExecStart=/bin/sh -c /usr/bin/etcd' >$own/shell.conf
+        fails /given/etcd check; says 'problem  /srv/prepare has changed.*ExecStartPre='; says 'problem.*post.conf has.*ExecStartPost='
+        says 'problem.*shell.conf has changed.*without exec'; says 'fix.*restart it yourself'; says 'fix.*write exec'
+        """);
+
+    [Fact]
+    public void Commands_AskSystemdOnceForEachStateOfTheUnit() => Run("""
+        mv /usr/bin/systemd-analyze /srv
+        printf '#!/bin/sh\necho >>/run/asked; exec /srv/systemd-analyze "$@"\n' >/usr/bin/systemd-analyze; chmod +x /usr/bin/systemd-analyze
+        init; test $(wc -l <asked) = 2
+        rm asked; /given/etcd check; test $(wc -l <asked) = 1
         """);
 
     [Theory]

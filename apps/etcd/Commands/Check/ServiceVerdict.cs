@@ -30,6 +30,7 @@ internal static class ServiceVerdict
         bool hasFailed = !report.WouldStart;
         report = report.WithFindings(new NextBoot(unit, paths.Select(service.PathOf), isRunning: member is not null).Judge()
             .Where(finding => finding.Problem.Level != Severity.Error || !hasFailed));
+        report = UntriedCommands.AddFindings(report, service);
         if (Environment.IsPrivilegedProcess)
             report = report.WithProblems(CheckReport.Systemd, FindRejection(unit));
         if (!UnitFiles.HasSystemd || !Environment.IsPrivilegedProcess)
@@ -72,22 +73,16 @@ internal static class ServiceVerdict
         }
     }
 
-    /// <summary>The tool also reports on the units that this one depends on, and a start does not fail for those. An image
-    /// is often built with its services masked.</summary>
+    /// <summary>An image is often built with its services masked.</summary>
     private static IEnumerable<BootException> FindRejection(UnitFiles unit)
     {
-        if ((UnitFiles.HasSystemd || !unit.IsMasked)
-            && SystemdAnalyzer.Verify(unit) is { ExitCode: not 0, Error: var error }
-            && error.Split("; ").Where(IsAboutUnit).ToArray() is [_, ..] lines)
+        if ((UnitFiles.HasSystemd || !unit.IsMasked) && SystemdAnalyzer.FindObjections(unit) is [_, ..] lines)
         {
             yield return new BootException(
                 $"systemd would not start the unit: {string.Join("; ", lines)}",
                 unit.IsMasked ? SystemdService.Command("unmask", unit.Name)
                     : $"correct that with `{SystemdService.Command("edit", unit.Name)}`");
         }
-
-        bool IsAboutUnit(string line) =>
-            line.StartsWith($"{unit.Name}: ", StringComparison.Ordinal) || line.StartsWith($"Unit {unit.Name} ", StringComparison.Ordinal);
     }
 
     /// <summary>The trial has seen data there, which may be an old copy.</summary>

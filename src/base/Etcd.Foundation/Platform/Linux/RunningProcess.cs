@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics;
 using System.Globalization;
 
 namespace Etcd.Foundation.Platform;
@@ -18,6 +20,20 @@ public sealed record RunningProcess(int Id)
     public string? ReadService() => ReadList("cgroup", '\n').Select(static line => line.Split(':', 3))
         .Where(static fields => fields is [_, "" or "name=systemd", _] && !fields[2].Contains("/user@", StringComparison.Ordinal))
         .Select(static fields => Path.GetFileName(fields[2])).FirstOrDefault(static name => Path.GetExtension(name) == ".service");
+
+    /// <returns>In UTC; null if it has ended.</returns>
+    public DateTime? ReadStartTime()
+    {
+        try
+        {
+            using var process = Process.GetProcessById(Id);
+            return process.StartTime.ToUniversalTime();
+        }
+        catch (Exception ended) when (ended is ArgumentException or InvalidOperationException or Win32Exception)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The TCP ports on which it listens.</summary>
     public int[] ReadListeningPorts()

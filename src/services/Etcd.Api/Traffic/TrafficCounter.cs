@@ -2,6 +2,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Api.Records;
 using Etcd.Api.Services;
 using Etcd.Audit.Records;
+using Etcd.Protocol;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Traffic;
@@ -12,7 +13,7 @@ namespace Etcd.Api.Traffic;
 /// <summary>Counts calls by user, address and key prefix, and only while somebody waits for the figures (docs/operate/top.md).</summary>
 public sealed class TrafficCounter(IMember member, TimeProvider clock) : IRecordListener
 {
-    private const int MostSamples = 8, LongestMilliseconds = 60_000, DefaultDepth = 2, MostKeyBytes = 4096;
+    private const int MostSamples = 8, LongestMilliseconds = 60_000, MostKeyBytes = 4096;
 
     private static readonly EtcdError s_badRequest =
         new(StatusCode.InvalidArgument, "etcdserver: duration_ms must be 1 to 60000, and prefix_depth must not be negative");
@@ -34,7 +35,7 @@ public sealed class TrafficCounter(IMember member, TimeProvider clock) : IRecord
     {
         if (request.DurationMs is < 1 or > LongestMilliseconds || request.PrefixDepth < 0)
             throw new EtcdException(s_badRequest);
-        int depth = request.PrefixDepth == 0 ? DefaultDepth : (int)Math.Min(request.PrefixDepth, HeavyHitters.LongestName);
+        int depth = request.PrefixDepth == 0 ? KeyPrefix.DefaultDepth : (int)Math.Min(request.PrefixDepth, HeavyHitters.LongestName);
         var sample = new TrafficSample(depth, request.ByBytes);
         lock (_lock)
             _samples = _samples.Length < MostSamples ? [.. _samples, sample] : throw new EtcdException(s_tooMany);

@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Audit.Records;
+using Etcd.Protocol;
 using Etcd.Protocol.Traffic;
 
 namespace Etcd.Api.Traffic;
@@ -58,11 +59,6 @@ internal sealed class TrafficSample(int prefixDepth, bool byBytes)
     internal static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> key, int depth)
     {
         key = key[..Math.Min(key.Length, HeavyHitters.LongestName)];
-        for (int at = 1; at < key.Length; at++)
-        {
-            if (key[at] == '/' && --depth == 0)
-                return key[..(at + 1)];
-        }
-        return key;
+        return KeyPrefix.LengthOf(key, depth) is > 0 and var length ? key[..length] : key;
     }
 }

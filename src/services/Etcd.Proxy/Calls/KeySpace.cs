@@ -1,3 +1,4 @@
+using Etcd.Protocol;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -11,7 +12,7 @@ internal sealed class KeySpace(byte[] prefix)
     private static readonly ByteString s_toTheEnd = ByteString.CopyFrom(0);
 
     /// <summary>Where the keys with the prefix end.</summary>
-    private readonly ByteString _end = EndOf(prefix);
+    private readonly ByteString _end = ByteString.CopyFrom(KeyPrefix.EndOf(prefix));
 
     public ByteString Inner(ByteString key) => Join(key.Span);
 
@@ -87,14 +88,4 @@ internal sealed class KeySpace(byte[] prefix)
     }
 
     private ByteString Join(ReadOnlySpan<byte> key) => UnsafeByteOperations.UnsafeWrap((byte[])[.. prefix, .. key]);
-
-    private static ByteString EndOf(byte[] prefix)
-    {
-        int last = Array.FindLastIndex(prefix, static letter => letter < 0xff);
-        if (last < 0)
-            return s_toTheEnd;
-        byte[] end = prefix[..(last + 1)];
-        end[last]++;
-        return ByteString.CopyFrom(end);
-    }
 }

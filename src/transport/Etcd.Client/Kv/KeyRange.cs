@@ -1,3 +1,4 @@
+using Etcd.Protocol;
 using Google.Protobuf;
 
 namespace Etcd.Client;
@@ -49,14 +50,5 @@ public readonly record struct KeyRange
 
     /// <summary>The end of a prefix: the last byte below 0xff is raised by one, and the bytes after it are dropped. One zero byte if every byte is
     /// 0xff.</summary>
-    public static ByteString PrefixEnd(ByteString prefix)
-    {
-        ReadOnlySpan<byte> bytes = prefix.Span;
-        int last = bytes.LastIndexOfAnyExcept((byte)0xff);
-        if (last < 0)
-            return s_zero;
-        byte[] end = bytes[..(last + 1)].ToArray();
-        end[last]++;
-        return UnsafeByteOperations.UnsafeWrap(end);
-    }
+    public static ByteString PrefixEnd(ByteString prefix) => UnsafeByteOperations.UnsafeWrap(KeyPrefix.EndOf(prefix.Span));
 }

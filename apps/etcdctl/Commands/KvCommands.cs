@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Output;
@@ -52,6 +53,11 @@ internal static class KvCommands
         {
             Use = "compaction [options] <revision>",
             Short = "Compacts the event history in etcd",
+            Long = """
+                Compacts the event history in etcd.
+
+                The <revision> "now" stands for the newest one.
+                """,
             Group = CommandGroup.KeyValue,
             Run = CompactAsync,
         }.With(Flag.Bool("physical", value: false, "'true' to wait for compaction to physically remove all old revisions")),
@@ -121,11 +127,22 @@ internal static class KvCommands
     {
         if (invocation.Arguments.Count != 1)
             throw Invocation.BadArguments("compaction command needs 1 argument");
-        if (GoNumber.ParseProblem(invocation.Arguments[0], autoBase: false) is { } problem)
+        bool isNow = invocation.Arguments[0] == "now";
+        if (!isNow && GoNumber.ParseProblem(invocation.Arguments[0], autoBase: false) is { } problem)
             throw new ExitException(ExitCode.Error, problem);
-        long revision = GoNumber.Parse(invocation.Arguments[0], autoBase: false);
         EtcdClient client = await invocation.ConnectAsync();
-        await client.Kv.CompactAsync(revision, invocation.Flags.IsOn("physical"), invocation.Interrupted);
-        invocation.Terminal.Out.WriteLine($"compacted revision {revision}");
+        // Any read tells the revision. This key is the one that gives a user other than root the right to compact.
+        long revision = isNow
+            ? (await client.Kv.RangeAsync("compact_rev_key", invocation.Interrupted)).Header.Revision
+            : GoNumber.Parse(invocation.Arguments[0], autoBase: false);
+        try
+        {
+            await client.Kv.CompactAsync(revision, invocation.Flags.IsOn("physical"), invocation.Interrupted);
+            invocation.Terminal.Out.WriteLine($"compacted revision {revision}");
+        }
+        catch (EtcdClientException failure) when (isNow && failure.Is(EtcdError.Compacted))
+        {
+            invocation.Terminal.Out.WriteLine($"revision {revision} is compacted already");
+        }
     }
 }

@@ -27,6 +27,6 @@ internal static class RootCommand
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
             EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create(), ConsoleCommand.Create(),
-            InvitationCommands.Create());
+            InvitationCommands.Create(), DuCommand.Create());
     }
 }

@@ -4,6 +4,7 @@ using Etcdutl.Archive;
 using Etcdutl.Audit;
 using Etcdutl.Commands.Bbolt;
 using Etcdutl.Decrypt;
+using Etcdutl.Du;
 using Etcdutl.Recover;
 using Etcdutl.Restore;
 
@@ -23,7 +24,7 @@ internal static class RootCommand
             SnapshotCommands.Create(), DefragCommand.Create(), HashKvCommand.Create(), MigrateCommand.Create(), BackupCommand.Create(),
             CheckCommands.Create(), BboltCommands.Create(), DumpCommands.Create(), DumpCommands.ListBucket(), DumpCommands.IterateBucket(), DumpCommands.Hash(),
             ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), RecoverCommand.Create(), DecryptCommand.Create(),
-            HelpCommand.Create(root), VersionCommand());
+            DuCommand.Create(), HelpCommand.Create(root), VersionCommand());
     }
 
     private static Command VersionCommand() => new()

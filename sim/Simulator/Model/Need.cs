@@ -4,6 +4,7 @@ using Etcd.Protocol.Elections;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Space;
 using Google.Protobuf;
 
 namespace Etcd.Simulation.Model;
@@ -68,6 +69,7 @@ internal abstract record Need
         AuthUserGetRequest question => [new UserOrRoot(question.Name)],
         AuthRoleGetRequest question => [new RoleOrRoot(question.Role)],
         AuthenticateRequest or AuthStatusRequest => [],
+        UsageRequest { Prefix.IsEmpty: true } => [new SomeReadableKey()],
         RenewRequest => [new AnyUser()],
         LeaseGrantRequest or MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } =>
             [new AnyUser()],
@@ -106,6 +108,12 @@ internal abstract record Need
     internal sealed record AnyUser : Need
     {
         public override bool IsMetBy(string user, Access access) => true;
+    }
+
+    internal sealed record SomeReadableKey : Need
+    {
+        public override bool IsMetBy(string user, Access access) => access.HasRole(user, Access.Root) || access.PermissionsOf(user).Any(
+            static granted => granted.PermType != Permission.Types.Type.Write && !new KeyInterval(granted.Key, granted.RangeEnd).IsEmpty);
     }
 
     internal sealed record UserOrRoot(string Name) : Need

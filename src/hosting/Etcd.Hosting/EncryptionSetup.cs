@@ -12,7 +12,7 @@ internal static class EncryptionSetup
 {
     /// <summary>The fields of log lines that name the store's keys, users and roles.</summary>
     private static readonly string[] s_nameFields =
-        ["request", "key", "range-end", "user", "user-name", "role-name", "added-role-name", "revoked-role-name"];
+        ["request", "key", "range-end", "user", "user-name", "role-name", "added-role-name", "revoked-role-name", "largest-prefixes"];
 
     /// <summary>The journal is on the disk that <c>--seal-keys</c> protects.</summary>
     public static Logger HideNames(ServerOptions options, Logger log) => options.SealsKeys == true ? log.Hiding(s_nameFields) : log;

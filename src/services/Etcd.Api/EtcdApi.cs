@@ -155,6 +155,7 @@ public sealed class EtcdApi : IDisposable
             .. new ClusterService(_member, Rights, headers).Routes,
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
+            .. new SpaceService(_member, Rights, callers, headers).Routes,
             .. new EncryptionService(_member, Rights, headers).Routes,
             .. new CertificateService(_options.Certificates, Rights, headers).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,

@@ -18,6 +18,9 @@ internal sealed class Commands(IReadOnlyList<string> etcdctl, IReadOnlyList<stri
     /// <summary>Removes the history before a revision, and returns when that is done.</summary>
     public string Compact(long revision) => Anywhere(Patience, "compaction", "--physical", revision.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>The same for the revision that is the newest when the command runs.</summary>
+    public string CompactNow() => Anywhere(Patience, "compaction", "--physical", "now");
+
     /// <summary>A command for whichever member answers.</summary>
     public string Anywhere(params ReadOnlySpan<string> words) => Write(string.Join(',', endpoints), words);
 

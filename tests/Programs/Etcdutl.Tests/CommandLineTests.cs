@@ -52,6 +52,7 @@ public sealed class CommandLineTests
               completion     Generate completion script
               decrypt        Decrypts a stopped member's data in place, or a snapshot into a copy
               defrag         Defragments the storage of the etcd
+              du             Shows which prefixes and keys fill a snapshot
               dump           Prints what the files of a stopped member hold
               hash           hash computes the hash of db file.
               hashkv         Prints the KV history hash of a given file

@@ -11,7 +11,7 @@ public sealed class CommandReferenceTests
         string page = CommandReference.Print(
             RootCommand.Create(),
             "The commands that Go's etcdutl does not have, with their `--help`. `etcdutl --help` lists the others.",
-            "restore", "recover", "archive", "audit", "decrypt");
+            "restore", "recover", "archive", "audit", "decrypt", "du");
         Assert.Equal(page, GeneratedPage.Read("reference/commands/etcdutl.md", page));
     }
 

@@ -65,6 +65,7 @@ public sealed partial class AwkwardNameTests
         new("etcdctl pki list") { HasJson = true },
         new("etcdctl doctor; etcdctl doctor --security") { Fails = true },
         new("etcdctl top --interval 10ms --count 1") { HasJson = true },
+        new("etcdctl du && etcdctl du -- \"$WILD\""),
         new("etcdctl member ok-to-stop -- \"$WILD\"") { Fails = true },
         new("etcdctl archive status") { HasJson = true },
         new($"etcdctl archive revert \"$ARCHIVE\" {Key} --prefix \"$WILD\" --rev 2; true"),
@@ -82,6 +83,7 @@ public sealed partial class AwkwardNameTests
         new("etcdutl archive list \"$ARCHIVE/missing\"") { Fails = true },
         new($"etcdutl archive verify \"$ARCHIVE\" {Key}"),
         new($"etcdutl archive export \"$ARCHIVE\" {Key} \"./$WILD.db\""),
+        new($"etcdutl du {Key} \"./$WILD.db\""),
         new("etcdutl audit verify \"./$ODD/log\" --checkpoint \"./$WILD.missing\"") { Fails = true },
         new("etcdutl audit search \"./$ODD/log\"; true"),
         new($"etcdutl restore \"./$WILD.db\" {Key} --data-dir \"$WILD.data\" --name \"$WILD\" "

@@ -36,6 +36,7 @@ public sealed class JsonOutputTests
     [
         new("etcdctl doctor", "\"findings\":") { ExitCodes = "0|1" },
         new("etcdctl top --interval 10ms", "\"users\":"),
+        new("etcdctl du", "\"largestKeys\":"),
         new("etcdctl member ok-to-stop a", "\"ok\":false") { ExitCodes = "1" },
         new("etcdctl pki rotate", "\"complete\":true"),
         new("etcdctl pki retire", "\"complete\":true"),
@@ -62,6 +63,7 @@ public sealed class JsonOutputTests
         new("etcdutl archive list $URL", "\"timelines\":"),
         new("etcdutl archive verify $URL $KEY", Ok, "\"replayedRevision\":4"),
         new("etcdutl archive export $URL $KEY s.db", "\"revision\":4"),
+        new("etcdutl du $KEY s.db", "\"largestKeys\":"),
         new("etcdutl audit verify a/log --checkpoint a/data/audit/checkpoint", Ok),
         new("etcdutl audit search a/log --user root", "\"verb\":\"invitation.withdraw\"") { ExitCodes = "3" },
         new("etcdutl recover --config-file a/etcd.yaml --summary", "\"summaries\":[\""),

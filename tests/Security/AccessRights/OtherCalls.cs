@@ -5,6 +5,7 @@ using Etcd.Protocol.Joining;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Space;
 using Etcd.Protocol.Traffic;
 using Etcd.Simulation.Rights;
 
@@ -35,6 +36,7 @@ internal static class OtherCalls
         new("Maintenance/Downgrade", new DowngradeRequest()),
         new("Monitor/Metrics", new MetricsRequest()),
         new("Security/Facts", new SecurityFactsRequest()),
+        new("Space/Usage", new UsageRequest()),
         new("Traffic/Top", new TopRequest { DurationMs = 1 }),
     ];
 }

@@ -50,7 +50,7 @@ internal sealed class Upkeep
         _watchers = new WatcherWorker(rooms.Mvcc, options, end, log.For("server/watches"), stopping);
         _purger = purger;
         _timers.Every(s_sweepInterval, "NOSPACE alarm", noSpace.Look);
-        _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, log.For("server/space")).Look);
+        _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, rooms.Mvcc, log.For("server/space")).Look);
         _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
         _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
         _timers.Frequently("slow watchers", _watchers.Look);

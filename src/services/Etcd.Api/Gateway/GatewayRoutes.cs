@@ -6,6 +6,7 @@ using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Space;
 using Etcd.Protocol.Traffic;
 using Google.Protobuf.Reflection;
 
@@ -75,6 +76,7 @@ internal static class GatewayRoutes
         ("archive/status", "archivepb.Archive", "Status"),
         ("archive/unfence", "archivepb.Archive", "Unfence"),
         ("security/facts", "securitypb.Security", "Facts"),
+        ("space/usage", "spacepb.Space", "Usage"),
         ("traffic/top", "trafficpb.Traffic", "Top"),
     ];
 
@@ -91,7 +93,7 @@ internal static class GatewayRoutes
         [
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor,
             SecurityReflection.Descriptor, TrafficReflection.Descriptor,
-            EncryptionReflection.Descriptor,
+            EncryptionReflection.Descriptor, SpaceReflection.Descriptor,
         ];
         Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)

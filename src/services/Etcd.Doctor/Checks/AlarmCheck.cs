@@ -13,11 +13,14 @@ internal static class AlarmCheck
         {
             MemberFacts? member = facts.Members.FirstOrDefault(member => member.Id == alarm.MemberID);
             string title = member?.Title ?? $"{alarm.MemberID:x}";
-            yield return new Finding("alarms", Severity.Error, $"alarm NOSPACE: the database of member {title} has reached its quota, so the cluster refuses writes")
+            SpaceAdvice? advice = member is { Answers: true } ? SpaceAdvice.For(member, facts, commands) : null;
+            yield return new Finding(
+                "alarms", Severity.Error,
+                $"alarm NOSPACE: the database of member {title} has reached its quota, so the cluster refuses writes{advice?.Cause}")
             {
                 Member = title,
-                Fix = SpaceCheck.IfStillFull,
-                Command = $"{(member is { Answers: true } ? SpaceCheck.Free(member, facts, commands) + " && " : "")}{commands.Anywhere("alarm", "disarm")}",
+                Fix = advice?.Fix ?? SpaceAdvice.IfStillFull,
+                Command = $"{(advice is null ? "" : advice.Command + " && ")}{commands.Anywhere("alarm", "disarm")}",
                 NeedsQuorum = true,
             };
         }

@@ -7,9 +7,6 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Databases that come near their quota, or are mostly free space.</summary>
 internal static class SpaceCheck
 {
-    public const string IfStillFull =
-        "if this command frees too little, delete keys and compact again, or raise --quota-backend-bytes on every member";
-
     // As the alerts EtcdDatabaseNearQuota and EtcdDatabaseFragmented of packaging/monitoring.
     private const double NearQuota = 0.8, Fragmented = 0.5;
     private const long FragmentedFrom = 100L << 20;
@@ -21,17 +18,18 @@ internal static class SpaceCheck
             bool isFragmented = member.DatabaseInUseBytes < Fragmented * member.DatabaseBytes;
             // The alarm says the same, and more.
             bool hasAlarm = facts.Alarms.Any(alarm => alarm.Alarm == AlarmType.Nospace && alarm.MemberID == member.Id);
-            // Our quota counts the space in use, Go's counts the file.
-            long counted = member.IsOurs ? member.DatabaseInUseBytes : member.DatabaseBytes;
-            if (!hasAlarm && member.QuotaBytes > 0 && counted > NearQuota * member.QuotaBytes)
+            if (!hasAlarm && IsNearQuota(member))
             {
+                long counted = CountedBytes(member);
+                var advice = SpaceAdvice.For(member, facts, commands);
                 yield return new Finding(
                     "quota", Severity.Warning,
-                    $"the database of member {member.Title} fills {Math.Floor(100.0 * counted / member.QuotaBytes):0} % of its quota ({ByteText.Of(counted)} of {ByteText.Of(member.QuotaBytes)}); when it is full, writes are refused")
+                    $"the database of member {member.Title} fills {Math.Floor(100.0 * counted / member.QuotaBytes):0} % of its quota "
+                        + $"({ByteText.Of(counted)} of {ByteText.Of(member.QuotaBytes)}); when it is full, writes are refused{advice.Cause}")
                 {
                     Member = member.Title,
-                    Fix = IfStillFull,
-                    Command = Free(member, facts, commands),
+                    Fix = advice.Fix,
+                    Command = advice.Command,
                     NeedsQuorum = true,
                 };
             }
@@ -47,13 +45,12 @@ internal static class SpaceCheck
         }
     }
 
-    /// <summary>The commands that make a database smaller: forget old values if there are any, then give the space back.</summary>
-    public static string Free(MemberFacts member, ClusterFacts facts, Commands commands)
-    {
-        string defragment = string.Join(
-            " && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => commands.At(one, Commands.Patience, "defrag")));
-        return member.Revision > Math.Max(member.CompactedRevision, 1)
-            ? $"{commands.Compact(member.Revision)} && {defragment}"
-            : defragment;
-    }
+    /// <summary>Whether some database is full or nearly so, which makes it worth asking what fills it.</summary>
+    public static bool IsAnyFilling(ClusterFacts facts) =>
+        facts.Alarms.Any(static alarm => alarm.Alarm == AlarmType.Nospace) || facts.Answering.Any(IsNearQuota);
+
+    private static bool IsNearQuota(MemberFacts member) => member.QuotaBytes > 0 && CountedBytes(member) > NearQuota * member.QuotaBytes;
+
+    /// <summary>Our quota counts the space in use, and Go's counts the file.</summary>
+    private static long CountedBytes(MemberFacts member) => member.IsOurs ? member.DatabaseInUseBytes : member.DatabaseBytes;
 }

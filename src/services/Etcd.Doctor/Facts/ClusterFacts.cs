@@ -1,4 +1,5 @@
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Space;
 
 namespace Etcd.Doctor.Facts;
 
@@ -11,6 +12,9 @@ public sealed record ClusterFacts
     public required IReadOnlyList<MemberFacts> Members { get; init; }
 
     public IReadOnlyList<AlarmMember> Alarms { get; init; } = [];
+
+    /// <summary>What fills the database. Null unless one is nearly full and a member has told this user about all keys.</summary>
+    public UsageResponse? Usage { get; init; }
 
     /// <summary>Leases that have ended and still exist, with the seconds since their end.</summary>
     public IReadOnlyList<(long LeaseId, long Seconds)> OverdueLeases { get; init; } = [];

@@ -3,6 +3,7 @@ using Etcd.Doctor.Checks;
 using Etcd.Doctor.Facts;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Space;
 
 namespace Etcd.Doctor.Reading;
 
@@ -64,6 +65,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             (AlarmResponse? alarms, _) = await _calls.TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
             facts = facts with { Alarms = alarms is null ? AlarmsIn(facts) : [.. alarms.Alarms], OverdueLeases = await OverdueLeasesAsync(cancellationToken) };
         }
+        if (SpaceCheck.IsAnyFilling(facts))
+            facts = facts with { Usage = await MeasureAsync(facts, cancellationToken) };
         ClusterFacts first = facts;
         if (facts.Answering.Count() > 1)
             facts = await ReadAllAgainAsync(await new DataSurvey(client, limit).CompareAsync(facts, cancellationToken), cancellationToken);
@@ -210,6 +213,18 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         DatabaseInUseBytes = status.DbSizeInUse,
         QuotaBytes = status.DbSizeQuota,
     };
+
+    /// <summary>The keys that one user may read say nothing about who fills the database, so such a response does not count.</summary>
+    private async Task<UsageResponse?> MeasureAsync(ClusterFacts facts, CancellationToken cancellationToken)
+    {
+        MemberFacts? freshest = facts.Answering.Where(static member => member is { IsOurs: true, IsLearner: false, IsUnlisted: false })
+            .MaxBy(static member => member.Revision);
+        if (freshest is null)
+            return null;
+        (UsageResponse? usage, _) = await _calls.TryAsync(
+            token => client.Maintenance.UsageAsync(new UsageRequest { Serializable = true }, freshest.Endpoint, token), cancellationToken);
+        return usage is { Partial: false } ? usage : null;
+    }
 
     private async Task<IReadOnlyList<(long LeaseId, long Seconds)>> OverdueLeasesAsync(CancellationToken cancellationToken)
     {

@@ -35,6 +35,7 @@ public sealed class GrpcProxy : ICallGate, IAsyncDisposable
             .. new LeaseForwarder(upstream, keys, cache).Methods,
             .. new ClusterForwarder(upstream, _registration, options.AdvertiseClientUrl).Methods,
             .. new SharedWatches(upstream, keys, registry).Methods,
+            .. new SpaceForwarder(upstream, keys).Methods,
             .. PassedMethods.All(upstream),
         ]);
     }

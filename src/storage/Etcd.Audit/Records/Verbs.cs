@@ -88,6 +88,8 @@ public static class Verbs
 
     public static Verb Hash { get; } = Read("hash");
 
+    public static Verb Usage { get; } = Read("du", Name(1));
+
     /// <summary>It changes nothing, but hands out everything, so it is recorded like a change.</summary>
     public static Verb Snapshot { get; } = Change("snapshot").Doing(Get);
 

@@ -1,5 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Space;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
 using Etcd.Store.Mvcc;
@@ -45,6 +46,10 @@ public sealed class StoredKeySpace
         hash = StoreReader.Hash(_view, revision == 0 ? _view.CurrentRevision : revision);
         return null;
     }
+
+    /// <summary>Measures the keys with a prefix, as a member with these data would for root.</summary>
+    public UsageResponse Usage(UsageRequest request, CancellationToken cancellationToken) =>
+        UsageScan.Run(_view.Index, _view.CurrentRevision, request, ranges: null, cancellationToken);
 
     private static long RevisionIn(BoltBucket meta, byte[] name) =>
         meta.TryGet(name, out ReadOnlySpan<byte> value) ? RevisionKey.Parse(value, out _).Main : -1;

@@ -84,6 +84,11 @@ public sealed class AuthView
         return null;
     }
 
+    /// <summary>The parts of a range that the caller's roles allow it to read, in order.</summary>
+    /// <param name="rangeEnd">Not empty; a lone zero byte: from the key on.</param>
+    public List<(byte[] Key, byte[] RangeEnd)> ReadableParts(Identity identity, byte[] key, byte[] rangeEnd) =>
+        RangesOf(identity, write: false).Within(key, rangeEnd);
+
     /// <summary>Whether a user and each of its roles are unchanged since an earlier view.</summary>
     public bool IsUnchanged(string userName, AuthView earlier) =>
         Users.TryGetValue(userName, out User? user) && ReferenceEquals(user, earlier.Users.GetValueOrDefault(userName))

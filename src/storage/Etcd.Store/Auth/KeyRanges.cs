@@ -49,6 +49,20 @@ internal sealed class KeyRanges
         return !IsOpen(rangeEnd) && rangeEnd.SequenceCompareTo(end) <= 0;
     }
 
+    /// <summary>The parts of these ranges that are inside another range, in order. In all of them, a lone zero byte means no end.</summary>
+    public List<(byte[] Key, byte[] RangeEnd)> Within(byte[] key, byte[] rangeEnd)
+    {
+        List<(byte[], byte[])> parts = [];
+        for (int i = 0; i < _begins.Length; i++)
+        {
+            byte[] first = Later(_begins[i], key)!;
+            byte[] end = _ends[i] is { } own && (IsOpen(rangeEnd) || own.AsSpan().SequenceCompareTo(rangeEnd) < 0) ? own : rangeEnd;
+            if (IsOpen(end) || first.AsSpan().SequenceCompareTo(end) < 0)
+                parts.Add((first, end));
+        }
+        return parts;
+    }
+
     private int Find(ReadOnlySpan<byte> key)
     {
         if (key.IsEmpty)

@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Space;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
@@ -338,6 +339,22 @@ public sealed class MvccStore : IDisposable
         try
         {
             return withDeleted ? snapshot.View.CountAll(range.Key, range.End, range.HasEnd) : snapshot.View.CountLive(range.Key, range.End, range.HasEnd);
+        }
+        finally
+        {
+            snapshot.Unpin();
+        }
+    }
+
+    /// <summary>Measures the keys with a prefix at the published revision. It visits each of them, and delays no write.</summary>
+    /// <inheritdoc cref="UsageScan.Run"/>
+    public UsageResponse Usage(
+        UsageRequest request, IReadOnlyList<(byte[] Key, byte[] RangeEnd)>? ranges, CancellationToken cancellationToken)
+    {
+        IndexSnapshot snapshot = PinIndex();
+        try
+        {
+            return UsageScan.Run(snapshot.View, snapshot.CurrentRevision, request, ranges, cancellationToken);
         }
         finally
         {

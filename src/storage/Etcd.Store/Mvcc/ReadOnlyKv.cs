@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Space;
 using Etcd.Store.Apply;
 using Etcd.Store.Watch;
 
@@ -35,6 +36,10 @@ public sealed class ReadOnlyKv(MvccStore store)
         store.DeletionBytes(key, rangeEnd, enough);
 
     public KeySizes SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => store.SizeOf(key, rangeEnd);
+
+    public UsageResponse Usage(
+        UsageRequest request, IReadOnlyList<(byte[] Key, byte[] RangeEnd)>? ranges, CancellationToken cancellationToken) =>
+        store.Usage(request, ranges, cancellationToken);
 
     public EtcdError? HashKv(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default) =>
         store.HashKv(revision, out hash, cancellationToken);

@@ -6,6 +6,7 @@ using Etcd.Protocol.Joining;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Space;
 using Etcd.Protocol.Traffic;
 
 namespace Etcd.Client.Connections;
@@ -86,6 +87,7 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<UnfenceRequest, UnfenceResponse> Unfence = new("/archivepb.Archive/Unfence", UnfenceResponse.Parser);
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
         new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
+    public static readonly GrpcMethod<UsageRequest, UsageResponse> Usage = new("/spacepb.Space/Usage", UsageResponse.Parser);
     public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);
     public static readonly GrpcMethod<MetricsRequest, MetricsResponse> Metrics = new("/monitorpb.Monitor/Metrics", MetricsResponse.Parser);
 }

@@ -5,6 +5,7 @@ using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Space;
 using Etcd.Protocol.Traffic;
 
 namespace Etcd.Client;
@@ -59,6 +60,13 @@ public sealed class MaintenanceClient
     /// which the request timeout must allow. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<TopResponse> TopAsync(string endpoint, TopRequest request, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint).SendAsync(MaintenanceMethods.Top, request, Calls.Repeatable, cancellationToken);
+
+    /// <summary>Which prefixes and keys fill the database, of those that the user may read. Go's etcd responds with
+    /// <c>Unimplemented</c>.</summary>
+    /// <param name="endpoint">Null for any member.</param>
+    public Task<UsageResponse> UsageAsync(UsageRequest request, string? endpoint = null, CancellationToken cancellationToken = default) =>
+        (endpoint is null ? _connection : _connection.For(endpoint))
+            .SendAsync(MaintenanceMethods.Usage, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>How far the member has encrypted its files. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<EncryptionStatusResponse> EncryptionStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -130,6 +130,8 @@ public sealed class AccessTests
         new("/monitorpb.Monitor/Metrics", Needs.Root, new Empty()),
         new("/securitypb.Security/Facts", Needs.Root, new Empty()),
         new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),
+        new("/spacepb.Space/Usage", Needs.AnyUser, new Etcd.Protocol.Space.UsageRequest()),
+        new("/spacepb.Space/Usage", Needs.RightsOnKeys, new Etcd.Protocol.Space.UsageRequest { Prefix = Bytes("d") }),
         new("/grpc.health.v1.Health/Check", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/List", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/Watch", Needs.Nothing, new Empty()),

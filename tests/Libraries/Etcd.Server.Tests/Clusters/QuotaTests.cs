@@ -27,6 +27,7 @@ public sealed class QuotaTests
         // Each member has a quota of its own, and the first that reaches it raises its alarm.
         await Wait.UntilAsync(() => leader.Alarms.HasNoSpace, "no alarm");
         await Wait.UntilAsync(() => _log.All.Any(static line => line.Contains("is close to its quota", StringComparison.Ordinal)), "no warning");
+        Assert.Contains(_log.All, static line => line.Contains("k 100%", StringComparison.Ordinal));
 
         await CompactAsync(leader);
         await Wait.UntilAsync(() => cluster.Running.Values.All(static member => !member.Alarms.HasNoSpace), "the alarms stay");

@@ -125,7 +125,7 @@ public class CommandLineTests
         Assert.Contains(line, (await Tool.RunAsync("completion", shell)).Output, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\nconsole\ndefrag\ndel\ndoctor\ndowngrade\nelect\n"
+    [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\nconsole\ndefrag\ndel\ndoctor\ndowngrade\ndu\nelect\n"
         + "encryption\nendpoint\nget\nhelp\ninvitation\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
         + "top\ntxn\nuser\nversion\nwatch\n")]
     [InlineData("user|gr", "grant-role\n")]

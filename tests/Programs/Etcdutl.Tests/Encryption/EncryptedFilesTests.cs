@@ -25,6 +25,7 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
     [Theory]
     [InlineData("snapshot status SNAPSHOT", ", 2, ")]
     [InlineData("hashkv SNAPSHOT", ", 3, -1")]
+    [InlineData("du SNAPSHOT", Marker)]
     [InlineData("hash DATA", "Hash: ")]
     [InlineData("dump db DATA key", Marker)]
     [InlineData("dump db DATA authUsers", Marker)]

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
 using Etcd.Protocol.Kv;
+using Etcd.Protocol.Space;
 using Etcd.Simulation.Model;
 using Google.Protobuf;
 
@@ -17,6 +18,7 @@ internal sealed class History
     public static IEnumerable<ByteString> KeysIn(object? part) => part switch
     {
         KeyValue pair => [pair.Key],
+        UsageResponse usage => usage.Keys.Select(static row => row.Name),
         IMessage message => message.Descriptor.Fields.InDeclarationOrder().SelectMany(field => KeysIn(field.Accessor.GetValue(message))),
         IList list => list.Cast<object>().SelectMany(KeysIn),
         _ => [],

@@ -12,6 +12,7 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("keys: versions and their difference")]
     [InlineData("keys: changes as they happen")]
     [InlineData("keys: a change needs the switch")]
+    [InlineData("keys: what fills a folder")]
     [InlineData("keys: the v2 store")]
     [InlineData("raft: members and their log")]
     [InlineData("leases: who holds a lock, who waits")]

@@ -83,6 +83,21 @@ await part('keys: versions and their difference', {}, async (page) => {
   await page.locator('pre', { hasText: '"red"' }).waitFor();
 });
 
+await part('keys: what fills a folder', {}, async (page) => {
+  for (let times = 0; times < 3; times++) await put('/full/rewritten/key', 'x'.repeat(10_000));
+  await put('/full/kept/key', 'x'.repeat(10_000));
+  await open(page, 'keys?prefix=/full/');
+  const folders = page.getByRole('table', { name: 'Largest folders' });
+  await folders.getByRole('row', { name: /rewritten\/ 1 9\.8 KiB 20 KiB 75 %/ }).waitFor();
+  const widths = await folders.locator('.bar span').evaluateAll((parts) => parts.map((one) => Math.round(parseFloat(one.style.width))));
+  expect(widths.join(), '25,50,25,0', 'percent of live data and history in the bars');
+  await checkAccess(page);
+  await page.setViewportSize({ width: 390, height: 844 });
+  expect(await page.evaluate('document.documentElement.scrollWidth > innerWidth'), false, 'the page is wider than the phone');
+  await folders.getByRole('link', { name: 'rewritten/' }).click();
+  await page.getByRole('table', { name: 'Largest keys' }).getByRole('row', { name: /key 9\.8 KiB 20 KiB 100 %/ }).waitFor();
+});
+
 await part('keys: changes as they happen', {}, async (page) => {
   await open(page, 'keys?prefix=/live/');
   await page.getByText('No key begins with /live/').waitFor();

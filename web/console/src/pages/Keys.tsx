@@ -9,6 +9,7 @@ import { Link, go, href } from '../router';
 import { KeyView } from './KeyView';
 import { Matches } from './keys/Matches';
 import { PrefixTools } from './keys/PrefixTools';
+import { Usage } from './keys/Usage';
 import { V2Keys } from './V2Keys';
 
 export function Keys({ query }: { query: URLSearchParams }) {
@@ -124,9 +125,7 @@ function V3Keys({ prefix, selected, filter }: Place) {
         {isWatching && <Changes key={prefix} prefix={prefix} onChange={reload} />}
       </section>
       {selected === undefined ? (
-        <section class="value empty">
-          <p>Choose a key to see its value and its older versions.</p>
-        </section>
+        <Usage key={prefix} prefix={prefix} changes={loads} />
       ) : (
         <KeyView key={selected} name={selected} back={keysAt(prefix, undefined, filter)} onChange={reload} changes={loads} />
       )}

@@ -17,8 +17,8 @@ internal static class DuCommand
         IsOwn = true,
         Long = """
             Prints the keys, live bytes and bytes of history of the largest sub-prefixes and keys. History is what a
-            compaction removes: older revisions and deleted keys. Only keys that the user may read are counted, and no
-            value is read. For Go's etcd, run `etcdutl du` on a snapshot.
+            compaction removes: older revisions and deleted keys. Only keys that the user may read are counted, or all
+            with the role etcd:monitor. No value is read. For Go's etcd, run `etcdutl du` on a snapshot.
 
             --write-out=json is for programs.
             """,

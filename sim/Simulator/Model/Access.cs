@@ -22,7 +22,7 @@ internal sealed record Access(
     bool IsOn, ulong Revision, int TimesOff, ImmutableSortedDictionary<string, Account> Users,
     ImmutableSortedDictionary<string, Grants> Roles)
 {
-    public const string Root = "root";
+    public const string Root = "root", Monitor = "etcd:monitor";
 
     public static Access Empty { get; } = new(
         IsOn: false, Revision: 1, TimesOff: 0, ImmutableSortedDictionary.Create<string, Account>(StringComparer.Ordinal),

@@ -75,7 +75,7 @@ internal sealed record Login(Proof Proof, string User, string? Token, IReadOnlyL
         if (present?.Password != old.Password)
             return Verdict.Denied;
         // After any other change, a signed token no longer opens keys. As in Go, it serves for the rest until it expires.
-        bool opensKeys = need is Need.Keys keys && !(keys.IsOfLease && now.HasRole(User, Access.Root));
+        bool opensKeys = need is Need.Keys keys && !(keys.IsOfLease && keys.IsWaivedFor(User, now));
         return now.Revision == then.Revision ? Verdict.Allowed : opensKeys ? Verdict.Denied : Verdict.Either;
     }
 }

@@ -3,8 +3,11 @@ using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Locks;
+using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Security;
 using Etcd.Protocol.Space;
+using Etcd.Protocol.Traffic;
 using Google.Protobuf;
 
 namespace Etcd.Simulation.Model;
@@ -56,10 +59,14 @@ internal abstract record Need
         DeleteRangeRequest { Key: var key, RangeEnd: var end } delete =>
             delete.PrevKv ? [Write(key, end), Read(key, end)] : [Write(key, end)],
         TxnRequest txn => OfTxn(txn, state).DefaultIfEmpty(s_noKeys),
-        LeaseRevokeRequest revoke => [new AnyUser(), .. OfLease(revoke.ID, state, writes: true)],
-        LeaseKeepAliveRequest renewal => [new AnyUser(), .. OfLease(renewal.ID, state, writes: true)],
+        LeaseRevokeRequest revoke => [new LeaseHolder(), .. OfLease(revoke.ID, state, writes: true)],
+        LeaseKeepAliveRequest renewal => [new LeaseHolder(), .. OfLease(renewal.ID, state, writes: true)],
         LeaseTimeToLiveRequest question => [new AnyUser(), .. OfLease(question.Keys ? question.ID : 0, state, writes: false)],
-        LeaseLeasesRequest => [new AnyUser(), .. state.Leases.Keys.SelectMany(id => OfLease(id, state, writes: false))],
+        LeaseLeasesRequest =>
+        [
+            new AnyUser(),
+            .. state.Leases.Keys.SelectMany(id => OfLease(id, state, writes: false)).Select(static key => key with { IsOfList = true }),
+        ],
         LockRequest ask => OfCandidate(ask.Name, ask.Lease, state),
         CampaignRequest campaign => OfCandidate(campaign.Name, campaign.Lease, state),
         UnlockRequest unlock => [Write(unlock.Key)],
@@ -71,8 +78,9 @@ internal abstract record Need
         AuthenticateRequest or AuthStatusRequest => [],
         UsageRequest { Prefix.IsEmpty: true } => [new SomeReadableKey()],
         RenewRequest => [new AnyUser()],
-        LeaseGrantRequest or MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } =>
-            [new AnyUser()],
+        LeaseGrantRequest => [new LeaseHolder()],
+        MemberListRequest or StatusRequest or AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => [new AnyUser()],
+        MetricsRequest or CompareDataRequest or SecurityFactsRequest or TopRequest => [new RoleOrRoot(Access.Monitor)],
         _ => [new RoleOrRoot(Access.Root)],
     };
 
@@ -94,7 +102,7 @@ internal abstract record Need
             : Of(part.RequestRange ?? part.RequestPut ?? (IMessage)part.RequestDeleteRange, state)),
     ];
 
-    private static IEnumerable<Need> OfLease(long id, KeySpace state, bool writes) =>
+    private static IEnumerable<Keys> OfLease(long id, KeySpace state, bool writes) =>
         from KeyValue pair in id == 0 ? [] : state.Keys
         where pair.Lease == id
         select new Keys(pair.Key, ByteString.Empty, writes) { IsOfLease = true };
@@ -112,8 +120,17 @@ internal abstract record Need
 
     internal sealed record SomeReadableKey : Need
     {
-        public override bool IsMetBy(string user, Access access) => access.HasRole(user, Access.Root) || access.PermissionsOf(user).Any(
-            static granted => granted.PermType != Permission.Types.Type.Write && !new KeyInterval(granted.Key, granted.RangeEnd).IsEmpty);
+        public override bool IsMetBy(string user, Access access) => new RoleOrRoot(Access.Monitor).IsMetBy(user, access)
+            || access.PermissionsOf(user).Any(static granted =>
+                granted.PermType != Permission.Types.Type.Write && !new KeyInterval(granted.Key, granted.RangeEnd).IsEmpty);
+    }
+
+    /// <summary>Any user but one that has the role for monitoring, and may write no key.</summary>
+    internal sealed record LeaseHolder : Need
+    {
+        public override bool IsMetBy(string user, Access access) => !access.HasRole(user, Access.Monitor)
+            || access.HasRole(user, Access.Root)
+            || access.PermissionsOf(user).Any(static granted => granted.PermType != Permission.Types.Type.Read);
     }
 
     internal sealed record UserOrRoot(string Name) : Need
@@ -131,9 +148,16 @@ internal abstract record Need
         /// <summary>The request names the lease, and not this key.</summary>
         public bool IsOfLease { get; init; }
 
+        /// <summary>The request lists the IDs of leases or the names of keys, which the role for monitoring may do without this key.</summary>
+        public bool IsOfList { get; init; }
+
         public KeyInterval Interval => new(Key, End);
 
-        public override bool IsMetBy(string user, Access access) => access.HasRole(user, Access.Root) || Interval.IsWithin(
+        /// <summary>Whether one of the user's roles opens it without a permission.</summary>
+        public bool IsWaivedFor(string user, Access access) =>
+            access.HasRole(user, Access.Root) || (IsOfList && access.HasRole(user, Access.Monitor));
+
+        public override bool IsMetBy(string user, Access access) => IsWaivedFor(user, access) || Interval.IsWithin(
         [
             .. access.PermissionsOf(user)
                 .Where(granted => granted.PermType != (Writes ? Permission.Types.Type.Read : Permission.Types.Type.Write))

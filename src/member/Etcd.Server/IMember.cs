@@ -9,6 +9,7 @@ using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Capabilities;
+using Etcd.Server.Corruption;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
@@ -79,6 +80,10 @@ public interface IMember
     /// <summary>Raft's own view: whom this member voted for and, if it leads, how far each follower is.</summary>
     /// <exception cref="EtcdException">The member has stopped.</exception>
     Task<RaftStatus> RaftStatusAsync(CancellationToken cancellationToken);
+
+    /// <summary>Asks the other members for the hash of their keys, and leaves out those that have none in time.</summary>
+    /// <param name="revision">0 for each member's newest.</param>
+    Task<IReadOnlyList<MemberHash>> AskForHashesAsync(long revision, CancellationToken cancellationToken);
 
     /// <summary>Whether clients that want a leader can be served: there is one, or the last one was lost less than an election timeout ago
     /// and its successor is being elected.</summary>

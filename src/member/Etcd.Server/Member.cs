@@ -100,6 +100,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Upkeep _upkeep;
     private readonly Retirement _retirement;
     private readonly PeerRoster _roster;
+    private readonly PeerHashes _hashes;
     private readonly InitialCorruptionCheck _corruptionCheck;
     private readonly ClusterEntry _entry;
     private readonly FenceGate _fence;
@@ -172,13 +173,13 @@ public sealed class Member : IMember, IAsyncDisposable
         var publisher = new Publisher(
             MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, _applied,
             clock, log.For("server/publisher"));
-        var hashes = new PeerHashes(
+        _hashes = new PeerHashes(
             MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, clock, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(
-            MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, options.Executor, log.For("server/corruption"));
-        var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync, options, clock);
+            MemberId, _rooms.Mvcc, _hashes, _barrier, _proposer, options.Executor, log.For("server/corruption"));
+        var comparison = new PeerComparison(_rooms, _hashes, ReadBarrierAsync, options, clock);
         _corruptionCheck = new InitialCorruptionCheck(
-            booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
+            booted, _hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
             booted, _applied, guard, publisher, _corruptionCheck, options, logInbox, _fence, tokens, clock, log.For("server/membership"));
@@ -368,6 +369,10 @@ public sealed class Member : IMember, IAsyncDisposable
     public ulong LeaderId => _view.LeaderId;
 
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellationToken) => _membership.AskStatusAsync(cancellationToken);
+
+    public async Task<IReadOnlyList<MemberHash>> AskForHashesAsync(long revision, CancellationToken cancellationToken) =>
+        [.. (await _hashes.AskAllAsync(revision, cancellationToken))
+            .Select(static one => new MemberHash(one.MemberId, one.Hash.Hash, one.Hash.CompactRevision, one.Hash.CurrentRevision))];
 
     public bool HasLeader => _view.HadLeaderWithin(_options.ElectionTimeout);
 

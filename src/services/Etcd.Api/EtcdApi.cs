@@ -78,7 +78,8 @@ public sealed class EtcdApi : IDisposable
             "Whether --enable-v2 leaves v2 keys open to anybody although authentication is enabled. 1 if it does, 0 otherwise.",
             () => _openKeys is { IsOpen: true } ? 1 : 0);
         _gateway = options.EnableGateway ? new JsonGateway(member, gate, Recorder, Methods, options) : null;
-        Http = new HttpEndpoints(member, new MemberProbe(member, Health), pipeline, callers, registry, metrics, access, _v2, options);
+        Http = new HttpEndpoints(
+            member, new MemberProbe(member, Health), pipeline, callers, Rights, registry, metrics, access, _v2, options);
         Http.Add(_gateway?.Routes ?? []);
         MemberChecks.Declare(member, options.Log);
         _openKeys?.Declare(member.Health);

@@ -25,14 +25,14 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly Pulse _cluster, _raft;
     private readonly IMember _member;
     private readonly ApiOptions _options;
-    private readonly Right _user, _root;
+    private readonly Right _user, _monitor, _root;
     private readonly SecurityLook _security;
     private readonly TrafficLook _traffic;
     private readonly RootMetricsLook _rootMetrics;
 
     public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, ConsoleOptions options, TimeProvider clock)
     {
-        (_member, _user, _root, _asker) = (member, api.Rights.User, api.Rights.Root, asker);
+        (_member, _user, _monitor, _root, _asker) = (member, api.Rights.User, api.Rights.Monitor, api.Rights.Root, asker);
         _options = api.Options;
         _security = new SecurityLook(member, api.Security.Read, asker);
         _traffic = new TrafficLook(member, api.Traffic, asker);
@@ -44,7 +44,7 @@ public sealed class WebConsole : IAsyncDisposable
     }
 
     /// <summary>The data is for those who may ask for a member's status: everybody, or with authentication on every user. What
-    /// the API tells only root needs root here too.</summary>
+    /// the API tells only root and monitors needs that right here too.</summary>
     public IEnumerable<HttpRoute> Routes =>
     [
         Data("/events", Costs.Small, new EventStream(_member, _user, _cluster).HandleAsync),
@@ -52,10 +52,10 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
         Data("/data/limits", Costs.Small, LimitsAsync),
         Data("/data/user", Costs.Small, UserAsync),
-        Data("/data/security", s_page, _security.HandleAsync, _root),
-        Data("/data/clients", s_page, _rootMetrics.SendClientsAsync, _root),
-        Data("/data/problems", s_page, _rootMetrics.SendProblemsAsync, _root),
-        Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
+        Data("/data/security", s_page, _security.HandleAsync, _monitor),
+        Data("/data/clients", s_page, _rootMetrics.SendClientsAsync, _monitor),
+        Data("/data/problems", s_page, _rootMetrics.SendProblemsAsync, _monitor),
+        Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _monitor),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
         Route("/logout", Costs.Small, call => OnlyAsync(call, LogOutAsync, HttpMethods.Post), Rights.Anybody),
@@ -113,11 +113,12 @@ public sealed class WebConsole : IAsyncDisposable
     /// <summary>A page that has not logged in by itself does not know its user.</summary>
     private async Task UserAsync(HttpCall call)
     {
-        bool isRoot = await _root(call) is null;
+        bool isRoot = await _root(call) is null, mayMonitor = await _monitor(call) is null;
         await JsonAnswer.SendAsync(call.Context, json =>
         {
             json.WriteString("name", call.Caller?.Name ?? "");
             json.WriteBoolean("isRoot", isRoot);
+            json.WriteBoolean("mayMonitor", mayMonitor);
         });
     }
 
@@ -136,10 +137,11 @@ public sealed class WebConsole : IAsyncDisposable
         }
     }
 
-    /// <summary>Until the member has caught up, it does not know whether authentication is on. Without a quorum it never does, so root's
-    /// certificate gets in, which could also take a snapshot at this point.</summary>
+    /// <summary>Until the member has caught up, it does not know whether authentication is on. Without a quorum it never does, so only
+    /// the certificate of root or a monitor gets in, which could also read the metrics over gRPC at this point.</summary>
     private async ValueTask<EtcdError?> AdmitEarlyAsync(Call call) =>
-        _member.Readiness >= Readiness.HasData && _member.Auth.Current.Enabled && Callers.TokenOf(call) is null && await _root(call) is null
+        _member.Readiness >= Readiness.HasData && _member.Auth.Current.Enabled && Callers.TokenOf(call) is null
+        && await _monitor(call) is null
             ? null
             : EtcdError.NotReady;
 

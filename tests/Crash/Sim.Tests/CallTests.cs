@@ -17,7 +17,7 @@ public sealed class CallTests
             + "Encryption/Rotate Archive/Unfence"),
         ("they only report",
             "Invitations/List Certificates/Keys Encryption/Status Archive/Status Security/Facts Monitor/Metrics Traffic/Top "
-            + "Space/Usage Health/Check Health/List Health/Watch"),
+            + "Monitor/Compare Space/Usage Health/Check Health/List Health/Watch"),
         ("only tests with real processes cover them", "Invitations/Withdraw Invitations/Review"),
     ];
 

@@ -42,7 +42,8 @@ public sealed class GateTests(GateTests.RealRoutes routes) : IClassFixture<GateT
             Names(static route => route.OnLearners));
         Assert.Equal("Health/Check Health/List Health/Watch", Names(static route => route.From == Readiness.Starting));
         Assert.Equal(
-            "Archive/Status Cluster/MemberList Encryption/Status Maintenance/HashKV Maintenance/Snapshot Monitor/Metrics",
+            "Archive/Status Cluster/MemberList Encryption/Status Maintenance/HashKV Maintenance/Snapshot Monitor/Compare "
+                + "Monitor/Metrics",
             Names(static route => route.From == Readiness.HasData));
         Assert.Equal("KV/Range", Names(static route => route.From == Readiness.Readable));
     }

@@ -30,8 +30,9 @@ public sealed class ReferencePageTests
         await cluster.StartAsync("a");
         (MetricRegistry open, MetricRegistry forRoot) = cluster.ServerOf("a").Metrics;
 
-        string page = $"{MetricsIntroduction}\n## For everybody\n\n{Table(open)}\n## For root\n\n"
-            + "These name callers or files. They are served only on client URLs, and with authentication on only to root.\n\n"
+        string page = $"{MetricsIntroduction}\n## For everybody\n\n{Table(open)}\n## For root and monitors\n\n"
+            + "These name callers or files. They are served only on client URLs, and with authentication on only to root and to\n"
+            + "[the role for monitoring](../secure/users.md#a-role-for-monitoring).\n\n"
             + Table(forRoot);
 
         Assert.Equal(page, GeneratedPage.Read("reference/metrics.md", page));

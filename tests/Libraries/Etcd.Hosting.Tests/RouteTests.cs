@@ -37,10 +37,10 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/v3/cluster/member/list", Right.User, Body: "{}"),
         new("POST", "/v3beta/cluster/member/list", Right.User, Body: "{}"),
 
-        new("GET", "/console/data/security", Right.RootByToken),
-        new("GET", "/console/data/clients", Right.RootByToken),
-        new("GET", "/console/data/problems", Right.RootByToken),
-        new("GET", "/console/data/top?ms=1", Right.RootByToken),
+        new("GET", "/console/data/security", Right.Monitor),
+        new("GET", "/console/data/clients", Right.Monitor),
+        new("GET", "/console/data/problems", Right.Monitor),
+        new("GET", "/console/data/top?ms=1", Right.Monitor),
         new("GET", "/debug/pprof/cmdline", Right.Root),
         new("GET", "/v2/keys/", Right.Root),
         new("HEAD", "/v2/keys/", Right.Root),
@@ -106,8 +106,8 @@ public sealed partial class RouteTests : IDisposable
     {
         Nothing,
         User,
+        Monitor,
         Root,
-        RootByToken,
         PeerCertificate,
     }
 
@@ -153,7 +153,7 @@ public sealed partial class RouteTests : IDisposable
         using HttpClient http = NewClient(), member = NewClient("member");
         string client = $"http://127.0.0.1:{_client}", peer = $"https://127.0.0.1:{_peer}";
         string token = await EnableAuthenticationAsync(http);
-        string rootToken = await LogInAsync(http, "root");
+        (string rootToken, string monitorToken) = (await LogInAsync(http, "root"), await LogInAsync(http, "mo"));
         List<string> wrong = [];
         foreach (Route route in s_routes)
         {
@@ -166,9 +166,11 @@ public sealed partial class RouteTests : IDisposable
             if (!isForClients || route.Right == Right.Nothing)
                 continue;
             await ExpectAsync(http, client, route, token, isUser ? "served" : "denied");
+            await ExpectAsync(http, client, route, monitorToken, route.Right == Right.Root ? "denied" : "served");
             await ExpectAsync(http, client, route, Basic("ann:pw"), "denied");
+            await ExpectAsync(http, client, route, Basic("mo:pw"), "denied");
             await ExpectAsync(http, client, route,
-                isUser ? token : route.Right == Right.RootByToken ? rootToken : Basic("root:pw"), "served");
+                isUser ? token : route.Right == Right.Monitor ? rootToken : Basic("root:pw"), "served");
         }
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
 
@@ -183,11 +185,12 @@ public sealed partial class RouteTests : IDisposable
     public async Task CommandLine_UnderAuthentication_IsShownToRootAlone()
     {
         await using EtcdServer server = await StartAsync();
-        using HttpClient http = NewClient(), root = NewClient("root");
+        using HttpClient http = NewClient(), root = NewClient("root"), monitor = NewClient("mo");
         const string Hidden = "\"cmdline\": []";
         Assert.DoesNotContain(Hidden, await http.GetStringAsync($"http://127.0.0.1:{_client}/debug/vars"), StringComparison.Ordinal);
         await EnableAuthenticationAsync(http);
         Assert.Contains(Hidden, await http.GetStringAsync($"http://127.0.0.1:{_client}/debug/vars"), StringComparison.Ordinal);
+        Assert.Contains(Hidden, await monitor.GetStringAsync($"https://127.0.0.1:{_secure}/debug/vars"), StringComparison.Ordinal);
         Assert.DoesNotContain(Hidden, await root.GetStringAsync($"https://127.0.0.1:{_secure}/debug/vars"), StringComparison.Ordinal);
     }
 
@@ -295,6 +298,9 @@ public sealed partial class RouteTests : IDisposable
         await PostAsync("user/add", """{"name":"root","password":"pw"}""");
         await PostAsync("user/add", """{"name":"ann","password":"pw"}""");
         await PostAsync("user/grant", """{"user":"root","role":"root"}""");
+        await PostAsync("user/add", """{"name":"mo","password":"pw"}""");
+        await PostAsync("role/add", """{"name":"etcd:monitor"}""");
+        await PostAsync("user/grant", """{"user":"mo","role":"etcd:monitor"}""");
         await PostAsync("enable", "{}");
         return await LogInAsync(http, "ann", port);
 

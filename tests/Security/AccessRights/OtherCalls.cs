@@ -34,6 +34,7 @@ internal static class OtherCalls
         new("Invitations/Withdraw", new WithdrawRequest()),
         new("Invitations/Review", new ReviewRequest()),
         new("Maintenance/Downgrade", new DowngradeRequest()),
+        new("Monitor/Compare", new CompareDataRequest()),
         new("Monitor/Metrics", new MetricsRequest()),
         new("Security/Facts", new SecurityFactsRequest()),
         new("Space/Usage", new UsageRequest()),

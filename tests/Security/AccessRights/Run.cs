@@ -16,7 +16,10 @@ internal sealed class Run : IAsyncDisposable
 {
     private const int DrawsForEveryKind = 20_000;
 
-    private static readonly string[] s_users = [.. RandomRights.Users, Access.Root];
+    /// <summary>The user that has no role but the one for monitoring.</summary>
+    private const string Watchman = "mo";
+
+    private static readonly string[] s_others = [.. RandomRights.Users, Watchman], s_users = [.. s_others, Access.Root];
 
     private readonly CancellationTokenSource _limit = new(Wait.Limit);
     private readonly History _history = new();
@@ -45,6 +48,10 @@ internal sealed class Run : IAsyncDisposable
         await AsRootAsync(new("Auth/UserAdd", new AuthUserAddRequest { Name = Access.Root, Password = RandomRights.Passwords[0] }));
         foreach (Drawn step in _requests.SetUp())
             await AsRootAsync(step);
+        await AsRootAsync(new("Auth/RoleAdd", new AuthRoleAddRequest { Name = Access.Monitor }));
+        await AsRootAsync(new("Auth/UserAdd", new AuthUserAddRequest { Name = Watchman, Password = RandomRights.Passwords[0] }));
+        foreach (string user in (string[])[Watchman, RandomRights.Users[^1]])
+            await AsRootAsync(new("Auth/UserGrantRole", new AuthUserGrantRoleRequest { User = user, Role = Access.Monitor }));
         foreach (V2Request step in _v2.SetUp())
             await _v2.CallAsync(Servers.V2Doors[0], step, V2Calls.Root);
     }
@@ -53,7 +60,7 @@ internal sealed class Run : IAsyncDisposable
     public async Task StepAsync()
     {
         _limit.CancelAfter(Wait.Limit);
-        string user = _chance.Chance(800) ? Access.Root : _chance.Pick(RandomRights.Users);
+        string user = _chance.Chance(800) ? Access.Root : _chance.Pick(s_others);
         await (_chance.Below(100) switch
         {
             < 15 when !_history.Now.Access.IsOn => SwitchOnAsync(),
@@ -86,8 +93,8 @@ internal sealed class Run : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends each kind of request to each of its paths at each door: as root, as a user and as a stranger. In that order,
-    /// a door that keeps credentials or responses gives them to a caller with fewer rights.</summary>
+    /// <summary>Sends each kind of request to each of its paths at each door: as root, a monitor, a user and a stranger. In that
+    /// order, a door that keeps credentials or responses gives them to a caller with fewer rights.</summary>
     /// <returns>The paths that were judged.</returns>
     public async Task<HashSet<string>> TourAsync()
     {
@@ -96,7 +103,7 @@ internal sealed class Run : IAsyncDisposable
         {
             _limit.CancelAfter(Wait.Limit);
             await SwitchOnAsync();
-            foreach (string user in (string[])[Access.Root, RandomRights.Users[0]])
+            foreach (string user in (string[])[Access.Root, Watchman, RandomRights.Users[0]])
             {
                 await send(new Caller(user, await LogInAsync(user, Servers.Main)));
                 await SwitchOnAsync();

@@ -1,4 +1,4 @@
-/** The causes and fixes of the members' own findings. They can name files and addresses, so only root gets them. */
+/** The causes and fixes of the members' own findings. They can name files and addresses, so only root and monitors get them. */
 import { data } from './api';
 import type { Finding } from './cluster';
 
@@ -10,8 +10,8 @@ export interface Cause {
 }
 
 export async function readCauses(signal: AbortSignal): Promise<Cause[]> {
-  const { isRoot } = await data<{ isRoot: boolean }>('user', signal);
-  return isRoot ? (await data<{ problems: Cause[] }>('problems', signal)).problems : [];
+  const { mayMonitor } = await data<{ mayMonitor: boolean }>('user', signal);
+  return mayMonitor ? (await data<{ problems: Cause[] }>('problems', signal)).problems : [];
 }
 
 /** The lines that follow a finding. */

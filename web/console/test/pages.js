@@ -291,7 +291,7 @@ await part('security: the check, for root only', {}, async (page) => {
   await checkAccess(page);
   await open(page, 'security', setup.guarded);
   await logIn(page, eve);
-  await page.getByText('Only a user with the role root may run the security check.').waitFor();
+  await page.getByText('Only a user with the role root or etcd:monitor may run the security check.').waitFor();
 });
 
 await part('traffic: the busiest of all members', { viewport: { width: 390, height: 800 } }, async (page) => {

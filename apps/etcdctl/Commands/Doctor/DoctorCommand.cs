@@ -29,11 +29,11 @@ internal static class DoctorCommand
             a shell. What it could not check goes to standard error. It changes nothing.
 
             Exit code 0: healthy; 1: warnings; 2: something does not work; 3: it found nothing, but could not compare
-            the members' data, which takes the role root. --write-out=json is for programs.
+            the members' data, which takes the role root or etcd:monitor. --write-out=json is for programs.
 
             With --security it checks the set-up instead: the etcd items of the CIS Kubernetes Benchmark and the
             Kubernetes STIG, the findings of Trail of Bits' audit, authentication, audit log, encryption and backup.
-            Each item is passed, failed or not checked, with its evidence and its fix. Call it as root.
+            Each item is passed, failed or not checked, with its evidence and its fix. It needs one of those roles.
 
             Exit code 0: no item failed; 1: an item failed; 2: none failed, but a member gave no report.
 

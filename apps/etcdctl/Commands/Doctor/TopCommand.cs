@@ -19,7 +19,7 @@ internal static class TopCommand
         Long = """
             Lets every member count its calls for a few seconds, and prints the busiest users, client addresses and
             key prefixes of the cluster. Figures are per second. ERROR is by how much the figure that ranks the rows
-            may be too low. It needs the role root. Go's etcd does not count.
+            may be too low. It needs the role root or etcd:monitor. Go's etcd does not count.
 
             Exit code 0: all members were counted; 1: some or all were not. --write-out=json is for programs.
             """,

@@ -11,8 +11,8 @@ using Etcdctl.Globals;
 
 namespace Etcdctl.Commands.LocalConsole;
 
-/// <summary>The console's data that takes a call to every member as root. A member can pass a token on to the others, but not a
-/// certificate, so etcdctl makes those calls itself.</summary>
+/// <summary>The console's data that takes a call to every member as root or as a monitor. A member can pass a token on to the
+/// others, but not a certificate, so etcdctl makes those calls itself.</summary>
 internal sealed class ClusterReports(Invocation invocation, ClientSettings settings)
 {
     private const int MostRows = 20;
@@ -20,7 +20,7 @@ internal sealed class ClusterReports(Invocation invocation, ClientSettings setti
     /// <returns>JSON; null if the member can respond by itself.</returns>
     public async Task<string?> TryMakeAsync(HttpListenerRequest request, Visit visit)
     {
-        if (visit is not { IsRoot: true, User.Length: > 0 } || settings is not { Credentials: null, AuthToken: null })
+        if (visit is not { MayMonitor: true, User.Length: > 0 } || settings is not { Credentials: null, AuthToken: null })
             return null;
         return request.Url!.AbsolutePath switch
         {

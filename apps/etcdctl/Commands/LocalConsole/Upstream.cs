@@ -125,7 +125,8 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
             throw new RelayException(Explain(user.StatusCode));
         using var json = JsonDocument.Parse(await user.Content.ReadAsByteArrayAsync(cancellationToken));
         JsonElement who = json.RootElement;
-        return new Visit(link, IsReady: true, who.GetProperty("name").ToString(), who.GetProperty("isRoot").GetBoolean());
+        bool mayMonitor = (who.TryGetProperty("mayMonitor", out JsonElement right) ? right : who.GetProperty("isRoot")).GetBoolean();
+        return new Visit(link, IsReady: true, who.GetProperty("name").ToString(), mayMonitor);
     }
 
     private string Explain(HttpStatusCode status) => status switch

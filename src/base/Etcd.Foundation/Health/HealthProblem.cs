@@ -24,10 +24,10 @@ public enum HealthRisk
 /// read it, so it has no path, URL, address, key or user name. It stays the same while the problem does.</param>
 public sealed record HealthProblem(Severity Level, string Summary)
 {
-    /// <summary>The details, for root and for the log.</summary>
+    /// <summary>The details, for root, the role for monitoring and the log. They have no value and no secret.</summary>
     public string Cause { get; init; } = "";
 
-    /// <summary>What to do, for root and for the log. It advises to destroy something only on evidence.</summary>
+    /// <summary>What to do, for the same readers. It advises to destroy something only on evidence.</summary>
     public required string Fix { get; init; }
 
     /// <summary>The cause or the fix names users, which a sealed member keeps out of its log.</summary>

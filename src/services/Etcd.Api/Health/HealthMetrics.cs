@@ -6,7 +6,7 @@ namespace Etcd.Api.Health;
 /// <summary>The health checks as metrics, which is how doctor, the console and the alerts read them (docs/internals/health.md).</summary>
 internal static class HealthMetrics
 {
-    /// <param name="forAdmins">Only root sees these, in the same scrape as the others.</param>
+    /// <param name="forAdmins">Only root and monitors see these, in the same scrape as the others.</param>
     public static void Register(HealthChecks checks, MetricRegistry forAll, MetricRegistry forAdmins)
     {
         Func<IReadOnlyList<HealthResult>> results = forAll.OncePerScrape(checks.Run);

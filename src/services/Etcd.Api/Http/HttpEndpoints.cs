@@ -24,8 +24,8 @@ public sealed class HttpEndpoints
 
     /// <param name="v2">Null if the v2 API is switched off.</param>
     internal HttpEndpoints(
-        IMember member, MemberProbe probe, RequestPipeline pipeline, Callers callers, MetricRegistry registry, ApiMetrics metrics,
-        AccessPolicy access, V2Endpoints? v2, ApiOptions options)
+        IMember member, MemberProbe probe, RequestPipeline pipeline, Callers callers, Rights rights, MetricRegistry registry,
+        ApiMetrics metrics, AccessPolicy access, V2Endpoints? v2, ApiOptions options)
     {
         (_pipeline, _metrics, _api, _access, _v2) = (pipeline, registry, metrics, access, v2);
         _checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
@@ -43,7 +43,7 @@ public sealed class HttpEndpoints
             {
                 if (context.Request.Query.ContainsKey("refresh"))
                     await member.Health.RefreshAsync(HealthChecks.RefreshPatience, TimeProvider.System);
-                await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)));
+                await WriteMetricsAsync(context, await rights.MayMonitorAsync(HttpCall.Of(context)));
             }),
             Open("/version", Verbs.Status, new VersionEndpoint(member).HandleAsync),
             Open("/debug/vars", Verbs.Debug, new DebugVars(member, callers, options.CommandLine).HandleAsync),
@@ -52,8 +52,8 @@ public sealed class HttpEndpoints
             Add([new ProfileEndpoints(member, callers, options.CommandLine, TimeProvider.System).Route]);
     }
 
-    /// <summary>Metrics that name callers. <c>/metrics</c> adds them only for those who may read all keys: on a client listener, and for
-    /// root while authentication is on.</summary>
+    /// <summary>Metrics that name callers. <c>/metrics</c> adds them only on a client listener, and while authentication is on only for
+    /// root and the role for monitoring.</summary>
     public MetricRegistry AdminMetrics { get; } = new();
 
     /// <summary>Every route of the client listeners.</summary>

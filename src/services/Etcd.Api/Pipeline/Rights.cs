@@ -33,6 +33,16 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
     /// <summary>A user with the role root.</summary>
     public Right Root => call => member.Auth.Current.Enabled ? CheckAsync(call, static (view, who, _) => view.CheckAdmin(who)) : default;
 
+    /// <summary>Root, or a user with the role for monitoring. Only for routes that change nothing, and show no value and no secret.
+    /// </summary>
+    public Right Monitor =>
+        call => member.Auth.Current.Enabled ? CheckAsync(call, static (view, who, _) => view.CheckMonitor(who)) : default;
+
+    /// <summary>Any user but one that only monitors. That user sees the IDs of all leases, and could revoke those without keys.</summary>
+    public Right LeaseHolder => call => member.Auth.Current.Enabled
+        ? CheckAsync(call, static (view, who, _) => view.OnlyMonitors(who.UserName) ? EtcdError.PermissionDenied : CheckUser(view, who))
+        : default;
+
     /// <summary>Root. In a managed cluster also a user who was granted the key by which Kubernetes' API servers agree on compactions.
     /// No member checks a compaction when it applies it, so members without this rule do not diverge.</summary>
     public Right Compactor => !options.IsManaged ? RootForChange : AfterBarrier(call => member.Auth.Current.Enabled
@@ -68,6 +78,11 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         member.Auth.Current,
         call.Caller?.Name ?? call.Connection.CommonName ?? "",
         call.Caller is null or { Proof: Credentials.Certificate } ? call.Connection.ClientCertificate : null);
+
+    /// <summary>For a page that is open to all, and shows more to those with the right <see cref="Monitor"/>.</summary>
+    internal async ValueTask<bool> MayMonitorAsync(Call call) => await callers.MaySeeAllAsync(call)
+        || (member.Auth.Current is { Enabled: true } view && call.Caller is { } user && user.AuthRevision >= view.Revision
+            && view.HasRole(user.Name, AuthView.MonitorRole));
 
     /// <summary>Rights to all keys that the request names.</summary>
     public Right Keys(RequestOpKind kind)

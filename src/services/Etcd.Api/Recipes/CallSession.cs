@@ -33,6 +33,9 @@ internal sealed class CallSession : IAsyncDisposable
         if (leaseId != 0)
             return new CallSession(leaseId);
         Identified caller = await WatchOwner.IdentifyAsync(member, callers, call);
+        // The lease would outlive the rejected put of its key.
+        if (member.Auth.Current.OnlyMonitors(call.Caller?.Name ?? ""))
+            throw new EtcdException(EtcdError.PermissionDenied);
         var grant = new LeaseGrantRequest { ID = member.NextLeaseId(), TTL = TtlSeconds };
         ApplyResult granted = await callers.ProposeAsync(call, RequestKind.LeaseGrant, grant.ToByteArray());
         if (granted.Error is { } refusal)

@@ -11,7 +11,7 @@ internal sealed class SecurityService(SecurityFacts facts, Rights rights)
     private const string Service = "securitypb.Security";
 
     public IEnumerable<Rpc> Routes =>
-        [new(Service, "Facts", FactsAsync) { Verb = Verbs.Status, Right = rights.Root, Cost = Costs.Small, OnLearners = true }];
+        [new(Service, "Facts", FactsAsync) { Verb = Verbs.Status, Right = rights.Monitor, Cost = Costs.Small, OnLearners = true }];
 
     private ValueTask<GrpcStatus> FactsAsync(ServerCall call)
     {

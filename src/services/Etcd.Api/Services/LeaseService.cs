@@ -24,8 +24,8 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "LeaseGrant", GrantAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.LeaseGrant },
-        new(Service, "LeaseRevoke", RevokeAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.LeaseRevoke },
+        new(Service, "LeaseGrant", GrantAsync) { Right = rights.LeaseHolder, Cost = Costs.Small, Verb = Verbs.LeaseGrant },
+        new(Service, "LeaseRevoke", RevokeAsync) { Right = rights.LeaseHolder, Cost = Costs.Small, Verb = Verbs.LeaseRevoke },
         new(Service, "LeaseKeepAlive", KeepAliveAsync, MethodKind.BidiStreaming)
         {
             Right = Rights.PerMessage,
@@ -147,7 +147,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         AuthView view = member.Auth.Current;
         Identity identity = await callers.ResolveAsync(call, view);
         long[] leases = member.Leases.List();
-        foreach (long id in view.Enabled ? leases : [])
+        foreach (long id in view.CheckMonitor(identity) is null ? [] : leases)
             RequireLeaseKeys(view, identity, id, write: false);
         var response = new LeaseLeasesResponse { Header = headers.Create() };
         response.Leases.AddRange(leases.Select(static id => new LeaseStatus { ID = id }));
@@ -168,5 +168,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     {
         if (KeyPermissions.CheckLease(view, identity, leaseId, member.Leases, write) is { } refusal)
             throw new EtcdException(refusal);
+        if (write && view.OnlyMonitors(identity.UserName))
+            throw new EtcdException(EtcdError.PermissionDenied);
     }
 }

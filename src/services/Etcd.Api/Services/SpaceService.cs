@@ -33,6 +33,8 @@ internal sealed class SpaceService(IMember member, Rights rights, Callers caller
         EtcdError? denial = view.CheckRead(who, first, end);
         if (denial != EtcdError.PermissionDenied)
             return denial;
+        if (view.CheckMonitor(who) is null)
+            return null;
         ranges = view.ReadableParts(who, first, end);
         return ranges.Count > 0 ? null : denial;
     }

@@ -12,13 +12,13 @@ internal sealed class TrafficService(TrafficCounter counter, Rights rights)
     private const string Service = "trafficpb.Traffic";
 
     public IEnumerable<Rpc> Routes =>
-        [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Root, Cost = TrafficCounter.Cost, OnLearners = true }];
+        [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Monitor, Cost = TrafficCounter.Cost, OnLearners = true }];
 
     private async ValueTask<GrpcStatus> TopAsync(ServerCall call)
     {
         TopResponse response = await counter.CountAsync(call.Parse(TopRequest.Parser), call.CancellationToken);
         // Authentication may have been switched on meanwhile.
-        if (await rights.Root(call) is { } denial)
+        if (await rights.Monitor(call) is { } denial)
             return denial;
         call.WriteMessage(response);
         return GrpcStatus.Ok;

@@ -8,7 +8,7 @@ using Google.Protobuf;
 
 namespace Etcd.Console.Live;
 
-/// <summary>The metrics that only root may see, collected from all members for one request.</summary>
+/// <summary>The metrics that only root and monitors may see, collected from all members for one request.</summary>
 internal sealed class RootMetricsLook(IMember member, MetricRegistry adminMetrics, ClusterAsker asker)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(3);

@@ -20,7 +20,7 @@ internal static class DataCheck
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
         ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"
-            + "; call doctor as root, and after a compaction, try again after the next write"]
+            + "; call doctor as root or with the role etcd:monitor, and after a compaction, try again after the next write"]
         : facts.LacksLeaseLists ? ["whether all members have the same leases: a list was rejected or took longer than --command-timeout"]
         : [];
 
@@ -100,7 +100,7 @@ internal static class DataCheck
         bool showsAuth = known.DistinctBy(static one => one.AuthRevision).Count() > 1;
         IEnumerable<string> lines = known.Select(one =>
             $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys"
-            + (showsHash && one.Hash is { } hash ? $", hash {hash.Value}" : "")
+            + (showsHash && one.Hash is { } hash ? $", {(hash.IsGroup ? "variant" : "hash")} {hash.Value}" : "")
             + (showsAuth ? $", auth revision {one.AuthRevision}" : "")
             + (one.MissingLeases is [var lease, ..] ? $", lacks lease {lease:x16}" : "")
             + (one.MissingLeases.Count > 1 ? $" and {one.MissingLeases.Count - 1} more" : ""));

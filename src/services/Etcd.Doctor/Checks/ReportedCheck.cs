@@ -26,7 +26,7 @@ internal static class ReportedCheck
             "access", Severity.Warning, $"{Subject([.. same])} was not checked: its endpoint gave no metrics over HTTP or gRPC: {same.Key}")
         {
             Fix = same.Key == MemberCall.NeedsRoot
-                ? "run doctor as root"
+                ? "run doctor as root, or with the role etcd:monitor"
                 : "read /metrics and /readyz at its --listen-client-http-urls or --listen-metrics-urls, or upgrade it",
             Command = same.Key == MemberCall.NeedsRoot ? commands.Anywhere("--user=root", "doctor")
                 : commands.Anywhere("endpoint", "health"),

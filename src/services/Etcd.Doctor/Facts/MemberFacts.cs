@@ -154,7 +154,11 @@ public sealed record MemberFacts
 }
 
 /// <summary>Hashes are comparable if their compacted revisions are equal.</summary>
-public sealed record HashFacts(uint Value, long CompactRevision);
+public sealed record HashFacts(uint Value, long CompactRevision)
+{
+    /// <summary>The value is a number that stands for the hash, which this user may not see.</summary>
+    public bool IsGroup { get; init; }
+}
 
 /// <summary>Both are 0 for a v2 store without keys or accounts.</summary>
 internal sealed record V2Facts(double Index, double Hash);

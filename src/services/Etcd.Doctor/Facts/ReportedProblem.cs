@@ -3,7 +3,7 @@ using Etcd.Foundation.Health;
 namespace Etcd.Doctor.Facts;
 
 /// <summary>What one of a member's own health checks has found (docs/internals/health.md).</summary>
-/// <param name="Problem">Unless the member took the reader for root, it has no fix, and at most a delay as its cause.</param>
+/// <param name="Problem">Unless the member took the reader for root or a monitor, it has no fix, and at most a delay as its cause.</param>
 public sealed record ReportedProblem(string Check, HealthRisk Risk, HealthProblem Problem)
 {
     internal static IEnumerable<ReportedProblem> In(MetricSamples metrics) => metrics.All("etcd_health_problem_info").Select(sample =>

@@ -1,5 +1,6 @@
 using Etcd.Client;
 using Etcd.Doctor.Facts;
+using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Doctor.Reading;
@@ -59,6 +60,8 @@ internal sealed class DataSurvey(EtcdClient client, TimeSpan limit)
     private async Task<Dictionary<string, HashFacts>> HashAsync(
         MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
     {
+        if (await TryCompareAtMemberAsync(members, revision, asksForNewest, cancellationToken) is { } groups)
+            return groups;
         var responses = await Task.WhenAll(members.Select(member => _calls.TryAsync(
             token => client.Maintenance.HashKvAsync(member.Endpoint, asksForNewest ? 0 : revision, token), cancellationToken)));
         Dictionary<string, HashFacts> hashes = [];
@@ -68,5 +71,26 @@ internal sealed class DataSurvey(EtcdClient client, TimeSpan limit)
                 hashes[member.Endpoint] = new HashFacts(hash.Hash, hash.CompactRevision);
         }
         return hashes;
+    }
+
+    /// <summary>For the role for monitoring, which gets no hashes. It is tried first, so that the audit log has no rejected call.</summary>
+    /// <returns>Null if the members are to be asked for their hashes.</returns>
+    private async Task<Dictionary<string, HashFacts>?> TryCompareAtMemberAsync(
+        MemberFacts[] members, long revision, bool asksForNewest, CancellationToken cancellationToken)
+    {
+        if (members.FirstOrDefault(static one => one.IsOurs) is not { } asked)
+            return null;
+        (CompareDataResponse? response, _) = await _calls.TryAsync(
+            token => client.Maintenance.CompareDataAsync(asked.Endpoint, asksForNewest ? 0 : revision, token), cancellationToken);
+        if (response is not { MayHash: false })
+            return null;
+        Dictionary<string, HashFacts> groups = [];
+        foreach (MemberFacts member in members)
+        {
+            if (response.Members.FirstOrDefault(one => one.Id == member.Id) is { } found
+                && (!asksForNewest || found.CurrentRevision == revision))
+                groups[member.Endpoint] = new HashFacts(found.Group, found.CompactRevision) { IsGroup = true };
+        }
+        return groups;
     }
 }

@@ -4,7 +4,7 @@ using Etcd.Protocol.Errors;
 
 namespace Etcd.Doctor.Reading;
 
-/// <summary>A member's response to one of this project's root-only calls, or why there is none.</summary>
+/// <summary>A member's response to one of this project's calls for monitoring, or why there is none.</summary>
 public sealed record MemberReply<T>(MemberFacts Member, T? Response, string Obstacle = "")
     where T : class
 {
@@ -14,7 +14,7 @@ public sealed record MemberReply<T>(MemberFacts Member, T? Response, string Obst
 /// <summary>Makes such a call.</summary>
 public static class MemberCall
 {
-    internal const string NeedsRoot = "it tells that only to a user with the role root";
+    internal const string NeedsRoot = "it tells that only to a user with the role root or etcd:monitor";
 
     /// <summary>Never throws for a member's faults.</summary>
     /// <param name="lackedByGo">What Go's etcd does not do, such as <c>does not count its callers</c>.</param>

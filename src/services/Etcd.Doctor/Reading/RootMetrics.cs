@@ -5,10 +5,10 @@ using Etcd.Protocol.Monitoring;
 
 namespace Etcd.Doctor.Reading;
 
-/// <summary>The metrics that the members show only to root, and the console's reports from them.</summary>
+/// <summary>The metrics that the members show only to root and to monitors, and the console's reports from them.</summary>
 public sealed class RootMetrics(IReadOnlyList<MemberReply<MetricsResponse>> replies)
 {
-    /// <param name="askMetrics">Reads a member's metrics as root.</param>
+    /// <param name="askMetrics">Reads a member's metrics as such a user.</param>
     public static async Task<RootMetrics> AskAsync(
         ClusterFacts facts, Func<MemberFacts, CancellationToken, Task<MetricsResponse>> askMetrics, CancellationToken cancellationToken) =>
         new(await Task.WhenAll(

@@ -21,7 +21,7 @@ internal static class PassedMethods
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),
         ("trafficpb.Traffic", ["Top"]),
-        ("monitorpb.Monitor", ["Metrics"]),
+        ("monitorpb.Monitor", ["Metrics", "Compare"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_writes =

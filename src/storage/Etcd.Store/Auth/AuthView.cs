@@ -12,6 +12,10 @@ namespace Etcd.Store.Auth;
 /// <see cref="Revision"/> with that of <see cref="AuthStore.Current"/> afterwards.</remarks>
 public sealed class AuthView
 {
+    /// <summary>The role whose users may look at the cluster (docs/secure/users.md#a-role-for-monitoring). To the state machine it is a
+    /// role like any other: Go's members and earlier releases must apply each entry in the same way.</summary>
+    public const string MonitorRole = "etcd:monitor";
+
     internal const string Root = "root";
 
     // Filled on demand: merging a user's ranges costs more than one check, and most users never ask at this revision.
@@ -70,6 +74,14 @@ public sealed class AuthView
             return EtcdError.UserNotFound;
         return HasRootRole(user) ? null : EtcdError.PermissionDenied;
     }
+
+    /// <summary>May the caller see what the members report about themselves, their callers and the names of keys?</summary>
+    public EtcdError? CheckMonitor(Identity identity) => HasRole(identity.UserName, MonitorRole) ? null : CheckAdmin(identity);
+
+    /// <summary>Whether the user has <see cref="MonitorRole"/>, and may write no key. Such a user has no use for a lease.</summary>
+    public bool OnlyMonitors(string userName) => Enabled && HasRole(userName, MonitorRole) && !HasRole(userName, Root)
+        && Users[userName].Roles.SelectMany(role => Roles.GetValueOrDefault(role)?.KeyPermission ?? [])
+            .All(static granted => granted.PermType == Permission.Types.Type.Read);
 
     /// <summary>May the caller read each of these keys?</summary>
     public EtcdError? CheckReadEach(Identity identity, IReadOnlyList<ReadOnlyMemory<byte>> keys)

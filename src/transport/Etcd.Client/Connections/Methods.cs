@@ -90,6 +90,8 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<UsageRequest, UsageResponse> Usage = new("/spacepb.Space/Usage", UsageResponse.Parser);
     public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);
     public static readonly GrpcMethod<MetricsRequest, MetricsResponse> Metrics = new("/monitorpb.Monitor/Metrics", MetricsResponse.Parser);
+    public static readonly GrpcMethod<CompareDataRequest, CompareDataResponse> CompareData =
+        new("/monitorpb.Monitor/Compare", CompareDataResponse.Parser);
 }
 
 internal static class AuthMethods

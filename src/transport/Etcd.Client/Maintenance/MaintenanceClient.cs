@@ -51,6 +51,11 @@ public sealed class MaintenanceClient
     public Task<MetricsResponse> MetricsAsync(string endpoint, MetricsRequest request, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint).SendAsync(MaintenanceMethods.Metrics, request, Calls.Repeatable, cancellationToken);
 
+    /// <summary>Lets a member compare the keys of all members. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    internal Task<CompareDataResponse> CompareDataAsync(string endpoint, long revision, CancellationToken cancellationToken) =>
+        _connection.For(endpoint).SendAsync(
+            MaintenanceMethods.CompareData, new CompareDataRequest { Revision = revision }, Calls.Repeatable, cancellationToken);
+
     /// <summary>The member's security settings, certificates and file modes. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<SecurityFactsResponse> SecurityFactsAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint)

@@ -24,6 +24,10 @@ public sealed class AccessTests
     {
         Nothing,
         AnyUser,
+
+        /// <summary>Any user but one that only monitors.</summary>
+        LeaseHolder,
+        Monitor,
         RightsOnKeys,
         Root,
     }
@@ -59,14 +63,14 @@ public sealed class AccessTests
         Watch(new WatchCreateRequest { Key = Bytes("app/a"), RangeEnd = Bytes("\0") }),
         Watch(new WatchCreateRequest { RangeEnd = Bytes("\0") }),
 
-        Lease("LeaseGrant", new LeaseGrantRequest { TTL = 60 }, Needs.AnyUser),
-        Lease("LeaseRevoke", new LeaseRevokeRequest { ID = 1 }, Needs.AnyUser),
+        Lease("LeaseGrant", new LeaseGrantRequest { TTL = 60 }, Needs.LeaseHolder),
+        Lease("LeaseRevoke", new LeaseRevokeRequest { ID = 1 }, Needs.LeaseHolder),
         Lease("LeaseRevoke", new LeaseRevokeRequest { ID = DeniedLease }, Needs.RightsOnKeys),
-        Lease("LeaseKeepAlive", new LeaseKeepAliveRequest { ID = 1 }, Needs.AnyUser),
+        Lease("LeaseKeepAlive", new LeaseKeepAliveRequest { ID = 1 }, Needs.LeaseHolder),
         Lease("LeaseKeepAlive", new LeaseKeepAliveRequest { ID = DeniedLease }, Needs.RightsOnKeys),
         Lease("LeaseTimeToLive", new LeaseTimeToLiveRequest { ID = DeniedLease }, Needs.AnyUser),
         Lease("LeaseTimeToLive", new LeaseTimeToLiveRequest { ID = DeniedLease, Keys = true }, Needs.RightsOnKeys),
-        Lease("LeaseLeases", new LeaseLeasesRequest(), Needs.RightsOnKeys),
+        Lease("LeaseLeases", new LeaseLeasesRequest(), Needs.Monitor),
 
         new("/etcdserverpb.Cluster/MemberAdd", Needs.Root, new MemberAddRequest { PeerURLs = { "http://127.0.0.1:9" } }),
         new("/etcdserverpb.Cluster/MemberRemove", Needs.Root, new MemberRemoveRequest { ID = 1 }),
@@ -127,11 +131,12 @@ public sealed class AccessTests
         new("/certificatepb.Certificates/Revoke", Needs.Root, new Empty()),
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
         new("/archivepb.Archive/Unfence", Needs.Root, new Empty()),
-        new("/monitorpb.Monitor/Metrics", Needs.Root, new Empty()),
-        new("/securitypb.Security/Facts", Needs.Root, new Empty()),
-        new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),
+        new("/monitorpb.Monitor/Metrics", Needs.Monitor, new Empty()),
+        new("/monitorpb.Monitor/Compare", Needs.Monitor, new Empty()),
+        new("/securitypb.Security/Facts", Needs.Monitor, new Empty()),
+        new("/trafficpb.Traffic/Top", Needs.Monitor, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),
         new("/spacepb.Space/Usage", Needs.AnyUser, new Etcd.Protocol.Space.UsageRequest()),
-        new("/spacepb.Space/Usage", Needs.RightsOnKeys, new Etcd.Protocol.Space.UsageRequest { Prefix = Bytes("d") }),
+        new("/spacepb.Space/Usage", Needs.Monitor, new Etcd.Protocol.Space.UsageRequest { Prefix = Bytes("d") }),
         new("/grpc.health.v1.Health/Check", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/List", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/Watch", Needs.Nothing, new Empty()),
@@ -161,13 +166,32 @@ public sealed class AccessTests
         List<string> wrong = [];
         foreach (Probe probe in Probes)
         {
-            await TryAsync(server, probe, "nobody", [], Needs.Nothing, wrong);
+            await TryAsync(server, probe, "nobody", [], [], wrong);
             // Only calls that look at credentials at all notice a bad token.
             if (probe.Needs != Needs.Nothing)
-                await TryAsync(server, probe, "a made-up token", [("token", "abcdefghijklmnop.1")], Needs.Nothing, wrong);
-            await TryAsync(server, probe, "ann", [server.Ann], Needs.AnyUser, wrong);
+                await TryAsync(server, probe, "a made-up token", [("token", "abcdefghijklmnop.1")], [], wrong);
+            await TryAsync(server, probe, "ann", [server.Ann], [Needs.AnyUser, Needs.LeaseHolder], wrong);
         }
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Theory]
+    [InlineData("etcd:monitor", true)]
+    [InlineData("monitor", false)]
+    public async Task EveryMethod_UserWithOneEmptyRole_OnlyMonitorsIfThatIsTheRole(string role, bool monitors)
+    {
+        await using SecuredServer server = await StartAsync();
+        (string, string) token = await server.AddUserAsync("mo", role);
+        int leases = server.Server.Member.Leases.Count;
+        List<string> wrong = [];
+        // Those ask about ann, her role and her keys.
+        foreach (Probe probe in Probes.Where(static one => one.Request
+            is not (AuthUserGetRequest or AuthRoleGetRequest or Etcd.Protocol.Space.UsageRequest { Prefix.IsEmpty: true })))
+        {
+            await TryAsync(server, probe, role, [token], [Needs.AnyUser, monitors ? Needs.Monitor : Needs.LeaseHolder], wrong);
+        }
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+        Assert.Equal(monitors, server.Server.Member.Leases.Count == leases);
     }
 
     [Fact]
@@ -196,11 +220,12 @@ public sealed class AccessTests
         await client.CallAsync<PutResponse>(PutPath, Put("drop", "secret"));
     });
 
-    private static async Task TryAsync(SecuredServer server, Probe probe, string caller, (string, string)[] metadata, Needs has, List<string> wrong)
+    private static async Task TryAsync(
+        SecuredServer server, Probe probe, string caller, (string, string)[] metadata, Needs[] has, List<string> wrong)
     {
         string problem = await CallAsync(server, probe, metadata);
         bool refused = s_refusals.Any(text => problem.Contains(text, StringComparison.Ordinal));
-        if (refused != probe.Needs > has)
+        if (refused == (probe.Needs == Needs.Nothing || has.Contains(probe.Needs)))
             wrong.Add($"{probe.Path} {probe.Request} needs {probe.Needs}; {caller} got \"{problem}\"");
     }
 

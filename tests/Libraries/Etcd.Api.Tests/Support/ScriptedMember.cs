@@ -9,6 +9,7 @@ using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server;
+using Etcd.Server.Corruption;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
@@ -37,6 +38,9 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public void Stop(InvariantException broken) => throw NotScripted();
 
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task<IReadOnlyList<MemberHash>> AskForHashesAsync(long revision, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 
     public ulong RaftTerm => 3;
 

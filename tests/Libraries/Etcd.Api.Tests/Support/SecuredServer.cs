@@ -55,6 +55,16 @@ internal sealed class SecuredServer : IAsyncDisposable
     /// <summary>A call of the Auth service by root that must succeed.</summary>
     public async Task ManageAsync(string method, IMessage request) => Assert.Equal(GrpcStatus.Ok, await Client.StatusAsync(Auth + method, request, Root));
 
+    /// <summary>Adds a user with a new role that has no permissions.</summary>
+    /// <returns>Metadata of a call by that user.</returns>
+    public async Task<(string Name, string Value)> AddUserAsync(string name, string role)
+    {
+        await ManageAsync("RoleAdd", new AuthRoleAddRequest { Name = role });
+        await ManageAsync("UserAdd", new AuthUserAddRequest { Name = name, Password = "pw" });
+        await ManageAsync("UserGrantRole", new AuthUserGrantRoleRequest { User = name, Role = role });
+        return ("token", await LoginAsync(name, "pw"));
+    }
+
     /// <summary>Opens a watch and returns it with its first answer.</summary>
     public async Task<(IStreamCall<IMessage, WatchResponse> Watch, WatchResponse Answer)> WatchAsync(string key, string rangeEnd, params (string Name, string Value)[] metadata)
     {

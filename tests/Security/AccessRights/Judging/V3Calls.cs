@@ -4,6 +4,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Space;
 using Etcd.Simulation.Model;
 using Etcd.Simulation.Rights;
 using Google.Protobuf;
@@ -80,7 +81,8 @@ internal sealed class V3Calls(Clients clients, Door main, History history) : IAs
         bool isAdmitted = AccessJudge.FindDenial(error?.Message) is null && !mayPrecedeCheck;
         if (isAdmitted && who.Judge(Need.Of(request, before.Keys), before.Access) == Verdict.Denied)
             return $"{who} is admitted without the right";
-        if (History.KeysIn(response).FirstOrDefault(key => Lacks(who, key, writes: false, before.Access)) is { } shown)
+        bool showsOnlyNames = response is UsageResponse;
+        if (History.KeysIn(response).FirstOrDefault(key => Lacks(who, key, writes: false, before.Access, showsOnlyNames)) is { } shown)
             return $"{who} is shown {shown.ToStringUtf8()}";
         bool needsNextState = error is null && (hasSteps || history.Now.Access != before.Access);
         return AccessJudge.JudgeCall(needsNextState ? [before, history.Now] : [before], who, request, response, error);
@@ -92,8 +94,8 @@ internal sealed class V3Calls(Clients clients, Door main, History history) : IAs
             is { } changed ? $"{who} has changed {changed.ToStringUtf8()}" : null;
 
     /// <summary>The key may be one of a lease, for which root's signed token serves also after a change of users.</summary>
-    private static bool Lacks(Login who, ByteString key, bool writes, Access access) =>
-        who.Judge([new Need.Keys(key, ByteString.Empty, writes) { IsOfLease = true }], access) == Verdict.Denied;
+    private static bool Lacks(Login who, ByteString key, bool writes, Access access, bool isOfList = false) =>
+        who.Judge([new Need.Keys(key, ByteString.Empty, writes) { IsOfLease = true, IsOfList = isOfList }], access) == Verdict.Denied;
 
     private async Task<string?> JudgeUsersAsync(string method) => method.StartsWith("Auth/", StringComparison.Ordinal)
         && await AskAsync<AuthStatusResponse>(new("Auth/AuthStatus", new AuthStatusRequest())) is var status

@@ -35,7 +35,7 @@ export function SecurityCheck() {
   const { found: report, problem, again } = useReading(read);
   if (problem) return <p class="problem">The security check failed: {problem}</p>;
   if (!report) return <p class="faint security">Checking all members…</p>;
-  if (report === 'denied') return <p class="faint security">Only a user with the role root may run the security check.</p>;
+  if (report === 'denied') return <p class="faint security">Only a user with the role root or etcd:monitor may run the security check.</p>;
   const warnings = report.items.filter((item) => item.result === 'warning').length;
   return (
     <div class="security">

@@ -59,7 +59,8 @@ export function Traffic({ query }: { query: URLSearchParams }) {
 function Figures({ path }: { path: string }) {
   const read = (signal: AbortSignal) =>
     data<Top>(path, signal).catch((error) => {
-      throw error instanceof ApiError && error.isDenied ? new Error('Only a user with the role root may see who calls.') : error;
+      const isDenied = error instanceof ApiError && error.isDenied;
+      throw isDenied ? new Error('Only a user with the role root or etcd:monitor may see who calls.') : error;
     });
   const { found: top, problem } = useReading(read, 1000);
   if (problem) return <p class="problem">{problem}</p>;

@@ -22,6 +22,7 @@ image:
 #   shop: {prefixes: [/shop/]}
 #   report: {prefixes: [/shop/], readOnly: true}
 #   admin: {roles: [root]}
+#   oncall: {roles: ["etcd:monitor"]}
 #   drill: {prefixes: [/shop/], namespace: shop, secretName: etcd-drill}
 #   gateway: {prefixes: [/apisix], namespace: apisix, passwordSecret: etcd-login, passwordKey: password}
 clients: {}

@@ -11,6 +11,7 @@ using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Auth;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Pki;
@@ -26,7 +27,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private IReadOnlyList<string> Prefixes => invocation.Flags.Find("prefix")!.Values;
 
-    private IReadOnlyList<string> Roles => invocation.Flags.Find("role")!.Values;
+    private IReadOnlyList<string> Roles =>
+        [.. invocation.Flags.Find("role")!.Values.Union(invocation.Flags.IsOn("monitor") ? [AuthView.MonitorRole] : [])];
 
     private IEnumerable<KeyRange> Keys => kubernetes?.Keys ?? Prefixes.Select(static prefix => KeyRange.Prefix(KvRequests.Bytes(prefix)));
 
@@ -36,7 +38,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     public static Command Create() => new Command
     {
-        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes | --proxy) [--out <dir> | --no-key]",
+        Use = "add <name> (--prefix <prefix> [--read-only] | --monitor | --kubernetes | --proxy) [--out <dir> | --no-key]",
         Short = "Makes a user with a role, a key, a certificate and ready-made settings",
         Long = """
             Makes a user, a role with the given permissions, and in --out a key, a certificate, the CA and etcdctl.env. Only a CSR is
@@ -51,6 +53,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     }.With(
         Flag.Text("prefix", "", "keys that the client may read and write; may be repeated"),
         Flag.Bool("read-only", value: false, "the client may only read the keys of --prefix"),
+        Flag.Bool("monitor", value: false, "grant the role etcd:monitor: doctor, top, du, all metrics and the console, but no value"),
         Flag.Bool("kubernetes", value: false, "for a kube-apiserver: grant /registry/ (or --prefix) and compaction, and print its flags"),
         Flag.Bool("proxy", value: false, "for etcd grpc-proxy: the certificate stands for no user, and the proxy's clients log in"),
         Flag.Text("role", "", "an existing role that the client also gets, such as root; may be repeated"),
@@ -67,7 +70,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         var kubernetes = KubernetesClient.From(flags);
         if (flags.IsOn("read-only") && !flags.IsChanged("prefix"))
             throw Invocation.BadArguments("--read-only applies to the keys of --prefix, which is not given");
-        if (flags.IsOn("proxy") && (kubernetes is not null || flags.IsChanged("prefix") || flags.IsChanged("role")))
+        if (flags.IsOn("proxy") && NamesPermissions(flags))
             throw Invocation.BadArguments("--proxy takes no permissions: each of the proxy's clients logs in, and has its own");
         // A variable that is not set must not open all keys.
         if (flags.Find("prefix")!.Values.Contains(""))
@@ -96,14 +99,17 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         await new AddCommand(invocation, client, name, folder, kubernetes).AddAsync(csr);
     }
 
+    private static bool NamesPermissions(FlagSet flags) =>
+        flags.IsChanged("prefix") || flags.IsChanged("role") || flags.IsOn("kubernetes") || flags.IsOn("monitor");
+
     private static Task<EtcdClient> ConnectWithoutKeyAsync(Invocation invocation)
     {
         FlagSet flags = invocation.Globals;
         if (((string[])["out", "install-dir", "csr", "proxy"]).FirstOrDefault(flags.IsChanged) is { } other)
             throw Invocation.BadArguments($"--{NoKey} makes no files; leave it out, or --{other}");
-        return flags.IsChanged("prefix") || flags.IsChanged("role") || flags.IsOn("kubernetes")
+        return NamesPermissions(flags)
             ? invocation.ConnectAsync()
-            : throw Invocation.BadArguments($"--{NoKey} needs something to add: --prefix, --role or --kubernetes");
+            : throw Invocation.BadArguments($"--{NoKey} needs something to add: --prefix, --role, --monitor or --kubernetes");
     }
 
     private async Task AddRightsAsync()
@@ -111,9 +117,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         IReadOnlyList<string> roles = await _accounts.RolesOfAsync(name) ?? [];
         ClientRole role = ClientRole.Of(name, roles) ?? throw new ExitException(
             ExitCode.Error, $"there is no client \"{name}\"; a new one needs a key, so leave out --{NoKey}");
-        await CheckRolesAsync();
-        if (IsReadOnly)
-            await RequireNoWritesAsync([.. roles.Union(Roles)], makesFiles: false);
+        await PrepareAsync(roles, makesFiles: false);
         string? before = (await _accounts.FindAsync(name))?.Rights;
         await GrantAsync(role);
         await new ArchiveWait(invocation, client).RunAsync("would take the new permissions away");
@@ -128,9 +132,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
         if (roles is null or [] && !Keys.Any() && Roles.Count == 0 && !IsProxy)
             throw Invocation.BadArguments(ShellLine.Of($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/"));
-        await CheckRolesAsync();
-        if (IsReadOnly)
-            await RequireNoWritesAsync([.. (roles ?? []).Union(Roles)], makesFiles: !File.Exists(folder.KeyFile));
+        await PrepareAsync(roles ?? [], makesFiles: !File.Exists(folder.KeyFile));
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
         DateTimeOffset end;
         try
@@ -187,13 +189,24 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         }
     }
 
+    /// <summary>Makes all checks, before the client changes.</summary>
+    /// <param name="roles">Those that the user has now.</param>
+    private async Task PrepareAsync(IReadOnlyList<string> roles, bool makesFiles)
+    {
+        await CheckRolesAsync();
+        if (Roles.Contains(AuthView.MonitorRole))
+            await _accounts.AddRoleAsync(AuthView.MonitorRole);
+        if (IsReadOnly)
+            await RequireNoWritesAsync([.. roles.Union(Roles)], makesFiles);
+    }
+
     /// <summary>Before anything changes: a user that exists would keep the roles that were granted before the missing one.</summary>
     private async Task CheckRolesAsync()
     {
         if (Roles.Count == 0)
             return;
-        // The role root can be granted without having been added.
-        IEnumerable<string> known = (await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Append("root");
+        // The role root can be granted without having been added, and this command adds the one for monitoring.
+        string[] known = [.. (await client.Auth.RoleListAsync(invocation.Interrupted)).Roles, "root", AuthView.MonitorRole];
         if (Roles.Except(known, StringComparer.Ordinal).FirstOrDefault() is { } missing)
             throw new ExitException(ExitCode.Error, $"there is no role {GoString.Quote(missing)}; see: etcdctl role list");
     }

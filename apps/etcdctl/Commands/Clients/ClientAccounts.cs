@@ -55,6 +55,13 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
         return role;
     }
 
+    /// <summary>Adds a role without permissions, unless it exists.</summary>
+    public async Task AddRoleAsync(string role)
+    {
+        if (!await HasRoleAsync(role))
+            await UnlessDoneAsync(auth.RoleAddAsync(role, cancellationToken), EtcdError.RoleAlreadyExists);
+    }
+
     /// <returns>False if nothing of such a client exists. A user that is not a client stays.</returns>
     public async Task<bool> RemoveAsync(string name)
     {
@@ -68,18 +75,23 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
     {
         ClientRole[] roles = [.. (await OwnRolesAsync()).Where(role => role.Client == name)];
         foreach (ClientRole role in roles)
-        {
-            try
-            {
-                await auth.RoleDeleteAsync(role.Name, cancellationToken);
-            }
-            catch (EtcdClientException failure) when (failure.Is(EtcdError.RoleNotFound))
-            {
-                // Another command was faster.
-            }
-        }
+            await UnlessDoneAsync(auth.RoleDeleteAsync(role.Name, cancellationToken), EtcdError.RoleNotFound);
         return roles.Length > 0;
     }
+
+    private static async Task UnlessDoneAsync(Task change, EtcdError whenDone)
+    {
+        try
+        {
+            await change;
+        }
+        catch (EtcdClientException failure) when (failure.Is(whenDone))
+        {
+            // Another command was faster.
+        }
+    }
+
+    private async Task<bool> HasRoleAsync(string role) => (await auth.RoleListAsync(cancellationToken)).Roles.Contains(role);
 
     private async Task<IEnumerable<ClientRole>> OwnRolesAsync() =>
         (await auth.RoleListAsync(cancellationToken)).Roles.Select(ClientRole.Parse).OfType<ClientRole>();

@@ -9,6 +9,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
+using Etcd.Store.Auth;
 using Google.Protobuf;
 
 namespace Etcd.Kubernetes.Clients;
@@ -103,15 +104,16 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
     private async Task<ClientRole> UpdateRolesAsync(DeclaredClient client, CancellationToken cancellationToken)
     {
         string name = client.Name;
-        if (!member.Auth.Current.Roles.ContainsKey(DeclaredMark.Role))
-            await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = DeclaredMark.Role }, cancellationToken);
+        await AddRoleAsync(DeclaredMark.Role, cancellationToken);
+        if (client.Roles.Contains(AuthView.MonitorRole))
+            await AddRoleAsync(AuthView.MonitorRole, cancellationToken);
         await UpdatePermissionsAsync(DeclaredMark.Role, wanted: [], cancellationToken);
         if (ClientRole.Of(name, RolesOf(name)) is not { } role)
         {
             // A role that was left behind may be that of a removed client, whose certificates it would revive.
             await DeleteRolesAsync(name, cancellationToken);
             role = ClientRole.NewFor(name);
-            await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = role.Name }, cancellationToken);
+            await AddRoleAsync(role.Name, cancellationToken);
             log.Info("added a declared client", ("name", name));
         }
         await UpdatePermissionsAsync(role.Name, client.Permissions, cancellationToken);
@@ -145,6 +147,10 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
 
         IEnumerable<Permission> Granted() => member.Auth.Current.Roles.GetValueOrDefault(role)?.KeyPermission ?? [];
     }
+
+    private Task AddRoleAsync(string role, CancellationToken cancellationToken) => member.Auth.Current.Roles.ContainsKey(role)
+        ? Task.CompletedTask
+        : ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = role }, cancellationToken);
 
     private async Task DeleteRolesAsync(string client, CancellationToken cancellationToken)
     {

@@ -63,5 +63,30 @@ public sealed class ClientRightsTests : IDisposable
         await MustFailAsync(kube, "permission denied", "compaction", "3");
     }
 
+    [Fact]
+    public async Task ClientAdd_InAClusterOfThree_MonitorSeesAllButValues()
+    {
+        const string Denied = "PermissionDenied";
+        using var cluster = new ManagedCluster("a", "b", "c");
+        await cluster.StartAsync();
+        (ToolInput root, ToolInput monitor) = (cluster.Root("a"), cluster.As("mo", "b"));
+        await MustAsync(root, "client", "add", "mo", "--monitor", $"--out={cluster.P("mo")}");
+        string lease = (await MustAsync(root, "lease", "grant", "600")).Split(' ')[1];
+        await MustAsync(root, "put", "/app/key", "classified", $"--lease={lease}");
+
+        ToolResult doctor = await Tool.RunAsync(monitor, "doctor"), security = await Tool.RunAsync(monitor, "doctor", "--security");
+        Assert.True(doctor.Code is 0 or 1, doctor.ToString());
+        Assert.DoesNotMatch("same data|same leases|could not be read|classified", doctor.ToString());
+        Assert.DoesNotMatch("tells that only|classified", security.ToString());
+        await MustAsync(monitor, "top", "--interval=10ms");
+        Assert.Contains("/app/key", await MustAsync(monitor, "du"), StringComparison.Ordinal);
+        using HttpClient http = cluster.Http("mo/client");
+        Assert.Contains("etcd_tls_caller_info{", await http.GetStringAsync(cluster.ClientUrl("b") + "/metrics"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Denied, cluster.Read("a.audit") + cluster.Read("b.audit"), StringComparison.Ordinal);
+        await MustFailAsync(monitor, "permission denied", "get", "/app/key");
+        await MustFailAsync(monitor, "permission denied", "endpoint", "hashkv");
+        await cluster.UntilAsync("b.audit", Denied);
+    }
+
     private string[] Add(string name, params string[] flags) => ["client", "add", name, $"--out={_cluster.P(name)}", .. flags];
 }

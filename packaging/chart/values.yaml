@@ -21,6 +21,7 @@ image:
 # By name. Each gets a user, and the Secret RELEASE-client-NAME with tls.crt, tls.key and ca.crt:
 #   shop: {prefixes: [/shop/]}
 #   report: {prefixes: [/shop/], readOnly: true}
+#   cache: {prefixes: [/cache/], quota: 100MB, quotaKeys: 50000}
 #   admin: {roles: [root]}
 #   oncall: {roles: ["etcd:monitor"]}
 #   drill: {prefixes: [/shop/], namespace: shop, secretName: etcd-drill}

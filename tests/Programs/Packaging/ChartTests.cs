@@ -74,6 +74,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("fullnameOverride=Store", "cannot name a StatefulSet")]
     [InlineData("serviceAccount.create=false", "needs serviceAccount.name")]
     [InlineData("service.nodePort=30379", "needs service.type")]
+    [InlineData("clients.a.prefixes={/a},clients.a.readOnly=true,clients.a.quota=1Gi", "a quota needs prefixes")]
     [InlineData("clients.a.prefixes={/a},clients.a.passwordKey=key", "needs passwordSecret")]
     [InlineData("clients.a.prefixes={/a},clients.a.passwordSecret=etcd-client-a", "choose another name")]
     [InlineData("clients.a.prefixes={/a},clients.a.secretName=etcd-cluster", "has another use")]

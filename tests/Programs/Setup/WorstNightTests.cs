@@ -15,7 +15,7 @@ public sealed class WorstNightTests
         await site.RunAsync("mkdir a && echo 'max-txn-ops: 500' >a/etcd.yaml");
         await site.InitAsync("a", 1, "--archive-url $URL $KEY --encryption-recovery-key file:public.pem");
         await site.UntilAsync(As("a", "archive status"), "takes about");
-        await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "client add gone --prefix /app/")}");
+        await site.RunAsync($"{As("a", "client add app --prefix /app/ --quota-keys 9")} && {As("a", "client add gone --prefix /app/")}");
         await site.RunAsync($"{As("a", "user add plain --no-password")} && {As("app", "put /app/k early")}");
         await ChangeClientsAndCasAsync(site);
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "seems to be alive", "--copy");
@@ -42,6 +42,7 @@ public sealed class WorstNightTests
             "still removed: gone, plain", "for: late", "old data");
 
         await site.RunAsync(As("app", "get /app/k"), "early");
+        await site.RunAsync(As("a", "client list"), "quota of 9 keys");
         await site.FailAsync(As("a", "user get gone"), "not found");
         await site.FailAsync("etcdctl --endpoints https://$NET.1:2379 --cacert app/ca.pem --cert old-root/client.pem "
             + "--key old-root/client-key.pem get k", "certificate");

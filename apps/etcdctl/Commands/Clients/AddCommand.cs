@@ -15,11 +15,13 @@ using Etcd.Store.Auth;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Pki;
+using Google.Protobuf;
 
 namespace Etcdctl.Commands.Clients;
 
 /// <summary><c>client add</c>: a user, its role, a key, a certificate and settings.</summary>
-internal sealed class AddCommand(Invocation invocation, EtcdClient client, string name, ClientFolder folder, KubernetesClient? kubernetes)
+internal sealed class AddCommand(
+    Invocation invocation, EtcdClient client, string name, ClientFolder folder, KubernetesClient? kubernetes, QuotaChange? quota)
 {
     private const string NoKey = "no-key";
 
@@ -38,7 +40,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     public static Command Create() => new Command
     {
-        Use = "add <name> (--prefix <prefix> [--read-only] | --monitor | --kubernetes | --proxy) [--out <dir> | --no-key]",
+        Use = "add <name> (--prefix <prefix> [--read-only | --quota <size>] | --monitor | --kubernetes | --proxy) [--out <dir> | --no-key]",
         Short = "Makes a user with a role, a key, a certificate and ready-made settings",
         Long = """
             Makes a user, a role with the given permissions, and in --out a key, a certificate, the CA and etcdctl.env. Only a CSR is
@@ -47,12 +49,18 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             For a client that exists, it adds the given permissions and issues one more certificate: for another machine, or in place
             of one that has expired. So a run that failed can be repeated. It takes no permission away. It keeps the key in --out,
             unless that is revoked or a former administrator has asked for it. With --no-key it only adds the permissions.
+
+            --quota and --quota-keys limit each prefix of --prefix, or without it each prefix that the client may write. History counts
+            until a compaction. A figure that is not given stays, and none removes it. If a member would not enforce a quota, nothing
+            is changed. Exit code 3 if a member does not respond.
             """,
         Run = RunAsync,
         CheckArguments = static arguments => arguments is [var name] ? ClientRole.CheckName(name) : "client add needs the client's name",
     }.With(
         Flag.Text("prefix", "", "keys that the client may read and write; may be repeated"),
         Flag.Bool("read-only", value: false, "the client may only read the keys of --prefix"),
+        Flag.Text(QuotaChange.BytesFlag, "", "the most bytes that each prefix may take, such as 100MB or 2GiB; none removes the limit"),
+        Flag.Text(QuotaChange.KeysFlag, "", "the most keys that each prefix may have; none removes the limit"),
         Flag.Bool("monitor", value: false, "grant the role etcd:monitor: doctor, top, du, all metrics and the console, but no value"),
         Flag.Bool("kubernetes", value: false, "for a kube-apiserver: grant /registry/ (or --prefix) and compaction, and print its flags"),
         Flag.Bool("proxy", value: false, "for etcd grpc-proxy: the certificate stands for no user, and the proxy's clients log in"),
@@ -60,7 +68,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Flag.Text("out", "", "folder for its files (default: its name)"),
         Flag.Text("install-dir", "", "where that folder will be on the client's machine, for the paths in etcdctl.env (default: --out)"),
         Flag.Text("csr", "", "sign this CSR, and make no key; the names in it are ignored"),
-        Flag.Bool(NoKey, value: false, "only add permissions to a client that exists; make no key and no certificate"),
+        Flag.Bool(NoKey, value: false, "only change permissions or quotas of a client that exists; make no key and no certificate"),
         PkiCommands.PlainKeyFlag());
 
     private static async Task RunAsync(Invocation invocation)
@@ -68,6 +76,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         PkiCommands.RequireOpenSsl();
         FlagSet flags = invocation.Globals;
         var kubernetes = KubernetesClient.From(flags);
+        var quota = QuotaChange.From(invocation);
         if (flags.IsOn("read-only") && !flags.IsChanged("prefix"))
             throw Invocation.BadArguments("--read-only applies to the keys of --prefix, which is not given");
         if (flags.IsOn("proxy") && NamesPermissions(flags))
@@ -80,7 +89,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         var folder = new ClientFolder(path, flags.Text("install-dir") is { Length: > 0 } there ? Path.GetFullPath(there) : path);
         if (flags.IsOn(NoKey))
         {
-            await new AddCommand(invocation, await ConnectWithoutKeyAsync(invocation), name, folder, kubernetes).AddRightsAsync();
+            EtcdClient connected = await ConnectWithoutKeyAsync(invocation, changesQuota: quota is not null);
+            await new AddCommand(invocation, connected, name, folder, kubernetes, quota).AddRightsAsync();
             return;
         }
         if (!flags.IsChanged("csr"))
@@ -96,20 +106,20 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         });
         EtcdClient client = await invocation.ConnectAsync();
         PkiCommands.Guard(() => folder.CheckIsOfCluster(invocation.Settings!.Tls.CaCert));
-        await new AddCommand(invocation, client, name, folder, kubernetes).AddAsync(csr);
+        await new AddCommand(invocation, client, name, folder, kubernetes, quota).AddAsync(csr);
     }
 
     private static bool NamesPermissions(FlagSet flags) =>
         flags.IsChanged("prefix") || flags.IsChanged("role") || flags.IsOn("kubernetes") || flags.IsOn("monitor");
 
-    private static Task<EtcdClient> ConnectWithoutKeyAsync(Invocation invocation)
+    private static Task<EtcdClient> ConnectWithoutKeyAsync(Invocation invocation, bool changesQuota)
     {
         FlagSet flags = invocation.Globals;
         if (((string[])["out", "install-dir", "csr", "proxy"]).FirstOrDefault(flags.IsChanged) is { } other)
             throw Invocation.BadArguments($"--{NoKey} makes no files; leave it out, or --{other}");
-        return NamesPermissions(flags)
+        return changesQuota || NamesPermissions(flags)
             ? invocation.ConnectAsync()
-            : throw Invocation.BadArguments($"--{NoKey} needs something to add: --prefix, --role, --monitor or --kubernetes");
+            : throw Invocation.BadArguments($"--{NoKey} needs something to add: --prefix, --role, --monitor, --kubernetes or --quota");
     }
 
     private async Task AddRightsAsync()
@@ -123,6 +133,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         await new ArchiveWait(invocation, client).RunAsync("would take the new permissions away");
         string? rights = (await _accounts.FindAsync(name))?.Rights;
         invocation.Terminal.Out.WriteLine($"Client {name} keeps its keys: {rights}");
+        await (quota?.WarnOfExcessAsync(client) ?? Task.CompletedTask);
         invocation.Report(json => json.Member("changed", rights != before).Member("name", name).Member("created", false));
     }
 
@@ -152,6 +163,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null, endpoints);
         if (kubernetes is not null)
             invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, endpoints));
+        await (quota?.WarnOfExcessAsync(client) ?? Task.CompletedTask);
         PkiCommands.WarnOnSealedMember(invocation, [folder.KeyFile]);
         invocation.Report(json => json.Member("changed", true).Member("name", name).Member("created", existing is null)
             .Member("expires", end).Member("endpoints", endpoints).Member("etcdctlEnv", folder.InstalledSettings)
@@ -194,6 +206,11 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     private async Task PrepareAsync(IReadOnlyList<string> roles, bool makesFiles)
     {
         await CheckRolesAsync();
+        if (quota is not null)
+        {
+            ByteString[] given = kubernetes is null ? [.. Prefixes.Select(static one => KvRequests.Bytes(one))] : [kubernetes.KeyPrefix];
+            await quota.PrepareAsync(client, given, roles.Count == 0 ? null : await _accounts.FindAsync(name));
+        }
         if (Roles.Contains(AuthView.MonitorRole))
             await _accounts.AddRoleAsync(AuthView.MonitorRole);
         if (IsReadOnly)
@@ -238,6 +255,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private async Task GrantAsync(ClientRole role)
     {
+        // First, so that the client never writes to a new prefix without its quota.
+        await (quota?.ApplyAsync(_accounts, role) ?? Task.CompletedTask);
         Permission.Types.Type type = IsReadOnly ? Permission.Types.Type.Read : Permission.Types.Type.Readwrite;
         foreach (KeyRange keys in Keys)
             await client.Auth.RoleGrantPermissionAsync(role.Name, type, keys, invocation.Interrupted);

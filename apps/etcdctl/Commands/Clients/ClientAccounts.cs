@@ -1,6 +1,8 @@
 using Etcd.Client;
 using Etcd.Pki.Managed;
+using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
+using Google.Protobuf;
 
 namespace Etcdctl.Commands.Clients;
 
@@ -17,26 +19,19 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
     }
 
     /// <summary>Null if the cluster keeps no list of certified keys.</summary>
-    public async Task<IssuedList?> ReadKeysAsync() => (await auth.RoleListAsync(cancellationToken)).Roles.Contains(IssuedList.RoleName)
-        ? IssuedList.From((await auth.RoleGetAsync(IssuedList.RoleName, cancellationToken)).Perm
-            .Select(static one => one.Key.ToStringUtf8()))
-        : null;
+    public async Task<IssuedList?> ReadKeysAsync() =>
+        await ReadLinesAsync(IssuedList.RoleName) is { } lines ? IssuedList.From(lines) : null;
 
-    public async Task<ClientAccount?> FindAsync(string name)
-    {
-        IReadOnlyList<string> roles = (await auth.UserGetAsync(name, cancellationToken)).Roles;
-        return ClientRole.Of(name, roles) is not { } own ? null
-            : new ClientAccount(own, (await auth.RoleGetAsync(own.Name, cancellationToken)).Perm,
-                [.. roles.Where(role => role != own.Name)]);
-    }
+    public async Task<ClientAccount?> FindAsync(string name) => await FindAsync(name, await ReadQuotasAsync());
 
     public async Task<IReadOnlyList<ClientAccount>> ListAsync()
     {
         HashSet<string> withRole = [.. (await OwnRolesAsync()).Select(static role => role.Client)];
+        ClientQuota[] quotas = await ReadQuotasAsync();
         var clients = new List<ClientAccount>();
         foreach (string user in (await auth.UserListAsync(cancellationToken)).Users.Where(withRole.Contains))
         {
-            if (await FindAsync(user) is { } client)
+            if (await FindAsync(user, quotas) is { } client)
                 clients.Add(client);
         }
         return clients;
@@ -62,6 +57,20 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
             await UnlessDoneAsync(auth.RoleAddAsync(role, cancellationToken), EtcdError.RoleAlreadyExists);
     }
 
+    /// <summary>Stores a quota, and then removes those that it replaces, so there is no moment without one.</summary>
+    /// <param name="wanted">Without figures, it only removes the others.</param>
+    public async Task SetQuotaAsync(ClientQuota wanted)
+    {
+        ClientQuota[] stored = await ReadQuotasAsync();
+        if (wanted is not { Bytes: null, Keys: null } && !stored.Contains(wanted))
+        {
+            await AddRoleAsync(ClientQuota.RoleName);
+            await auth.RoleGrantPermissionAsync(
+                ClientQuota.RoleName, Permission.Types.Type.Read, KeyRange.One(wanted.Text), cancellationToken);
+        }
+        await RemoveQuotasAsync(stored.Where(other => other != wanted && other.Owner == wanted.Owner && other.Prefix == wanted.Prefix));
+    }
+
     /// <returns>False if nothing of such a client exists. A user that is not a client stays.</returns>
     public async Task<bool> RemoveAsync(string name)
     {
@@ -70,12 +79,14 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
         return await DeleteRolesAsync(name);
     }
 
-    /// <returns>Whether there were any.</returns>
+    /// <summary>Deletes the client's own roles, and its quotas.</summary>
+    /// <returns>Whether there were any roles.</returns>
     public async Task<bool> DeleteRolesAsync(string name)
     {
         ClientRole[] roles = [.. (await OwnRolesAsync()).Where(role => role.Client == name)];
         foreach (ClientRole role in roles)
             await UnlessDoneAsync(auth.RoleDeleteAsync(role.Name, cancellationToken), EtcdError.RoleNotFound);
+        await RemoveQuotasAsync((await ReadQuotasAsync()).Where(quota => quota.Owner.Client == name));
         return roles.Length > 0;
     }
 
@@ -90,6 +101,32 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
             // Another command was faster.
         }
     }
+
+    private async Task<ClientAccount?> FindAsync(string name, ClientQuota[] quotas)
+    {
+        IReadOnlyList<string> roles = (await auth.UserGetAsync(name, cancellationToken)).Roles;
+        return ClientRole.Of(name, roles) is not { } own ? null : new ClientAccount(
+            own, (await auth.RoleGetAsync(own.Name, cancellationToken)).Perm, [.. roles.Where(role => role != own.Name)],
+            [.. quotas.Where(quota => quota.Owner == own).OrderBy(static quota => quota.Prefix, StringComparer.Ordinal)]);
+    }
+
+    private async Task<ClientQuota[]> ReadQuotasAsync() =>
+        [.. (await ReadLinesAsync(ClientQuota.RoleName) ?? []).Select(ClientQuota.Parse).OfType<ClientQuota>()];
+
+    private async Task RemoveQuotasAsync(IEnumerable<ClientQuota> quotas)
+    {
+        foreach (ClientQuota quota in quotas)
+        {
+            Task revoke = auth.RoleRevokePermissionAsync(
+                ClientQuota.RoleName, ByteString.CopyFromUtf8(quota.Text), ByteString.Empty, cancellationToken);
+            await UnlessDoneAsync(revoke, EtcdError.PermissionNotGranted);
+        }
+    }
+
+    /// <summary>The keys of a role's permissions; null if there is no such role.</summary>
+    private async Task<IEnumerable<string>?> ReadLinesAsync(string role) => await HasRoleAsync(role)
+        ? (await auth.RoleGetAsync(role, cancellationToken)).Perm.Select(static one => one.Key.ToStringUtf8())
+        : null;
 
     private async Task<bool> HasRoleAsync(string role) => (await auth.RoleListAsync(cancellationToken)).Roles.Contains(role);
 

@@ -31,8 +31,8 @@ internal static class ClientCommands
             Use = "remove <name>",
             Short = "Deletes a client's user and role, which ends its certificates and closes its connections",
             Long = """
-                Deletes a client's user and role, which ends its certificates and closes its connections. For an administrator it also
-                withdraws the open invitations, and lists the keys that the administrator has issued, each with the command that
+                Deletes a client's user, role and quotas, which ends its certificates and closes its connections. For an administrator it
+                also withdraws the open invitations, and lists the keys that the administrator has issued, each with the command that
                 revokes it. Exit code 3 while such keys remain, or if the administrator could have fetched the CAs' keys.
                 """,
             Run = RemoveAsync,
@@ -41,10 +41,10 @@ internal static class ClientCommands
         new Command
         {
             Use = "list",
-            Short = "Lists the clients, their permissions and their keys",
+            Short = "Lists the clients, their permissions, quotas and keys",
             Long = """
-                Lists the clients and their permissions, and for each key who has asked for it and when it was last used. It asks every
-                member for that. Exit code 3 if one does not respond.
+                Lists the clients with their permissions and quotas, and for each key who has asked for it and when it was last used. It
+                asks every member for that. Exit code 3 if one does not respond.
                 """,
             Run = ListAsync,
             CheckArguments = static arguments => arguments.Count == 0 ? null : "client list accepts no arguments",

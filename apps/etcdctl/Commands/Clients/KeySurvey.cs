@@ -19,6 +19,9 @@ internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<Ga
     /// <inheritdoc cref="KeysResponse.AcceptsUnlisted"/>
     public bool AcceptsUnlisted { get; private init; }
 
+    /// <summary>Every member that has responded does.</summary>
+    public bool EnforcesQuotas { get; private init; }
+
     /// <param name="client">Its endpoints may be the only way to one of the members.</param>
     public static Task<KeySurvey> TakeAsync(Invocation invocation, EtcdClient client) => TakeAsync(
         client, member => (invocation.Settings! with { Endpoints = [.. member.ClientURLs], IsLogging = false }).Create(invocation.Terminal),
@@ -46,6 +49,7 @@ internal sealed record KeySurvey(IReadOnlyList<ClientKey> Keys, IReadOnlyList<Ga
         {
             HasResponse = responses.Length > 0,
             AcceptsUnlisted = responses.Any(static one => one.AcceptsUnlisted),
+            EnforcesQuotas = responses.All(static one => one.EnforcesQuotas),
         };
     }
 

@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Foundation;
 using Etcdctl.Cli;
+using Google.Protobuf;
 
 namespace Etcdctl.Commands.Clients;
 
@@ -14,7 +15,9 @@ internal sealed record KubernetesClient(string Prefix)
     /// <summary>API servers agree on compactions through this key, whatever their prefix. Members let its writers compact.</summary>
     private const string CompactionKey = "compact_rev_key";
 
-    public IEnumerable<KeyRange> Keys => [KeyRange.Prefix(KvRequests.Bytes(Prefix + "/")), KeyRange.One(CompactionKey)];
+    public ByteString KeyPrefix => KvRequests.Bytes(Prefix + "/");
+
+    public IEnumerable<KeyRange> Keys => [KeyRange.Prefix(KeyPrefix), KeyRange.One(CompactionKey)];
 
     /// <summary>Null without <c>--kubernetes</c>.</summary>
     public static KubernetesClient? From(FlagSet flags)

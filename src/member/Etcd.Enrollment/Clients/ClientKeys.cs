@@ -34,7 +34,7 @@ public sealed class ClientKeys
         (AuthView auth, IssuedList list) = (_member.Auth.Current, _list.Current);
         ILookup<Holder, KeyUse> uses = _visits.Uses().ToLookup(static use => use.Client);
         ILookup<Holder, string> revoked = list.Revocations.ToLookup(static one => one.Client, static one => one.Key);
-        var response = new KeysResponse { AcceptsUnlisted = _gate.AcceptsUnlisted };
+        var response = new KeysResponse { AcceptsUnlisted = _gate.AcceptsUnlisted, EnforcesQuotas = true };
         foreach (Holder client in ReplicatedList.ClientsIn(auth).Select(static role => Holder.Client(role.Client, role.Generation)))
         {
             // A CA that is older than the list has certified keys which only their use reveals.

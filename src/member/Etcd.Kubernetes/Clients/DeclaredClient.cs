@@ -9,7 +9,8 @@ namespace Etcd.Kubernetes.Clients;
 /// <param name="Roles">Existing roles that it also has.</param>
 internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Permissions, IReadOnlyList<string> Roles)
 {
-    private static readonly string[] s_keys = ["prefixes", "readOnly", "roles", "namespace", "secretName", "passwordSecret", "passwordKey"];
+    private static readonly string[] s_keys =
+        ["prefixes", "readOnly", "roles", "namespace", "secretName", "passwordSecret", "passwordKey", "quota", "quotaKeys"];
 
     /// <summary>Where its Secrets are; null for the pod's own namespace.</summary>
     public string? Namespace { get; private init; }
@@ -20,6 +21,14 @@ internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Per
     public required string PasswordKey { get; init; }
 
     private string? SecretName { get; init; }
+
+    private long? QuotaBytes { get; init; }
+
+    private long? QuotaKeys { get; init; }
+
+    /// <summary>One for each of its prefixes, or none.</summary>
+    public IEnumerable<ClientQuota> QuotasOf(ClientRole role) => (QuotaBytes ?? QuotaKeys) is null ? []
+        : Permissions.Select(granted => new ClientQuota(role, granted.Key.ToStringUtf8(), QuotaBytes, QuotaKeys));
 
     /// <summary>The name of the Secret with its certificate.</summary>
     public string SecretOf(StatefulSet set) => SecretName ?? $"{set.Name}-client-{Name}";
@@ -45,7 +54,14 @@ internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Per
                 SecretName = NameAt("secretName"),
                 PasswordSecret = NameAt("passwordSecret"),
                 PasswordKey = NameAt("passwordKey") ?? "password",
+                QuotaBytes = LimitAt("quota", ClientQuota.ParseSize, "a size such as 100MB or 2Gi"),
+                QuotaKeys = LimitAt("quotaKeys", ClientQuota.ParseCount, "a whole number above 0"),
             };
+
+            long? LimitAt(string key, Func<string, long?> parse, string expected) =>
+                !client.TryGetProperty(key, out JsonElement value) ? null
+                : isReadOnly || ListOf("prefixes").Length == 0 ? throw Malformed(name, $"its {key} needs prefixes that it may write")
+                : parse(value.ToString()) ?? throw Malformed(name, $"its {key} is not {expected}");
 
             string? NameAt(string key) => !client.TryGetProperty(key, out JsonElement value) ? null
                 : value.GetString() is { } text && IsName(text) ? text

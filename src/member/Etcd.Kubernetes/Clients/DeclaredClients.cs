@@ -116,6 +116,7 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
             await AddRoleAsync(role.Name, cancellationToken);
             log.Info("added a declared client", ("name", name));
         }
+        await UpdateQuotasAsync(name, [.. client.QuotasOf(role)], cancellationToken);
         await UpdatePermissionsAsync(role.Name, client.Permissions, cancellationToken);
         string[] wanted = [DeclaredMark.Role, role.Name, .. client.Roles.Where(CanBeGranted)];
         foreach (string extra in RolesOf(name).Except(wanted))
@@ -148,6 +149,24 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
         IEnumerable<Permission> Granted() => member.Auth.Current.Roles.GetValueOrDefault(role)?.KeyPermission ?? [];
     }
 
+    /// <summary>The new quotas come first, so a change leaves no moment without one.</summary>
+    private async Task UpdateQuotasAsync(string client, ClientQuota[] wanted, CancellationToken cancellationToken)
+    {
+        ClientQuota[] stored = [.. StoredQuotas.AllIn(member.Auth.Current).Where(quota => quota.Owner.Client == client)];
+        foreach (ClientQuota missing in wanted.Except(stored))
+        {
+            await AddRoleAsync(ClientQuota.RoleName, cancellationToken);
+            var line = new Permission { PermType = Permission.Types.Type.Read, Key = ByteString.CopyFromUtf8(missing.Text) };
+            var grant = new AuthRoleGrantPermissionRequest { Name = ClientQuota.RoleName, Perm = line };
+            await ProposeAsync(RequestKind.AuthRoleGrantPermission, grant, cancellationToken);
+        }
+        foreach (ClientQuota extra in stored.Except(wanted))
+        {
+            var revoke = new AuthRoleRevokePermissionRequest { Role = ClientQuota.RoleName, Key = ByteString.CopyFromUtf8(extra.Text) };
+            await ProposeAsync(RequestKind.AuthRoleRevokePermission, revoke, cancellationToken);
+        }
+    }
+
     private Task AddRoleAsync(string role, CancellationToken cancellationToken) => member.Auth.Current.Roles.ContainsKey(role)
         ? Task.CompletedTask
         : ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = role }, cancellationToken);
@@ -156,6 +175,7 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
     {
         foreach (string role in member.Auth.Current.Roles.Keys.Where(role => ClientRole.Parse(role)?.Client == client))
             await ProposeAsync(RequestKind.AuthRoleDelete, new AuthRoleDeleteRequest { Role = role }, cancellationToken);
+        await UpdateQuotasAsync(client, wanted: [], cancellationToken);
     }
 
     private Task ProposeAsync(RequestKind kind, IMessage request, CancellationToken cancellationToken) =>

@@ -64,7 +64,37 @@ public sealed class ClientRightsTests : IDisposable
     }
 
     [Fact]
-    public async Task ClientAdd_InAClusterOfThree_MonitorSeesAllButValues()
+    public async Task ClientAdd_Quota_IsShownChangedAndRemoved()
+    {
+        await _cluster.StartAsync();
+        ToolInput app = _cluster.As("app", "a");
+        await MustFailAsync(Root, "--quota is a size", Add("app", "--prefix=/app/", "--quota=0"));
+        await MustFailAsync(Root, "the client that writes", Add("app", "--prefix=/app/", "--read-only", "--quota=1MB"));
+        await MustFailAsync(Root, "name it with --prefix", Add("app", "--monitor", "--quota=1MB"));
+        await MustAsync(Root, Add("app", "--prefix=/app/", "--quota=1MB", "--quota-keys=2"));
+        Assert.StartsWith(
+            "app: readwrite prefix \"/app/\", quota of 1 MB and 2 keys for \"/app/\"\n", await MustAsync(Root, "client", "list"),
+            StringComparison.Ordinal);
+        await MustAsync(app, "put", "/app/1", new string('x', 3000));
+        await MustAsync(app, "put", "/app/2", "x");
+        await MustFailAsync(app, "quota", "put", "/app/3", "x");
+        await MustFailAsync(app, "permission denied", "role", "delete", "etcd:quotas");
+
+        ToolResult lowered = await Tool.RunAsync(Root, "client", "add", "app", "--no-key", "--quota=2kB");
+        Assert.True(lowered.Code == 0 && lowered.Complaint.Contains("is over its quota", StringComparison.Ordinal), lowered.ToString());
+        Assert.Contains(
+            """[{"prefix":"/app/","bytes":2000,"keys":2}]""", await MustAsync(Root, "client", "list", "-w=json"),
+            StringComparison.Ordinal);
+        await MustAsync(Root, "client", "add", "app", "--no-key", "--quota=none", "--quota-keys=none");
+        await MustAsync(app, "put", "/app/3", "x");
+
+        await MustAsync(Root, "client", "add", "app", "--no-key", "--quota-keys=9");
+        await MustAsync(Root, "client", "remove", "app");
+        Assert.DoesNotContain("v1/", await MustAsync(Root, "role", "get", "etcd:quotas"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task ClientAdd_InAClusterOfThree_MonitorSeesAllButValues_AndAQuotaNeedsEveryMember()
     {
         const string Denied = "PermissionDenied";
         using var cluster = new ManagedCluster("a", "b", "c");
@@ -86,6 +116,17 @@ public sealed class ClientRightsTests : IDisposable
         await MustFailAsync(monitor, "permission denied", "get", "/app/key");
         await MustFailAsync(monitor, "permission denied", "endpoint", "hashkv");
         await cluster.UntilAsync("b.audit", Denied);
+
+        string[] add = ["client", "add", "app", "--prefix=/app/", "--quota=1MB", $"--out={cluster.P("app")}"];
+        cluster["c"].Stop();
+        cluster.Launch("c", isManaged: false);
+        cluster["c"].WaitUntilServing();
+        await MustFailAsync(root, "not every member would enforce the quota", add);
+        Assert.DoesNotContain("app", await MustAsync(root, "user", "list"), StringComparison.Ordinal);
+        cluster["c"].Stop();
+        var impatient = new Dictionary<string, string>(root.Environment) { ["ETCDCTL_COMMAND_TIMEOUT"] = "5s" };
+        await MustFailAsync(root with { Environment = impatient }, "not every member has confirmed that it enforces", add);
+        await MustAsync(cluster.As("app", "a"), "get", "/app/key");
     }
 
     private string[] Add(string name, params string[] flags) => ["client", "add", name, $"--out={_cluster.P(name)}", .. flags];

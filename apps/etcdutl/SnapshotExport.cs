@@ -3,6 +3,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Restoring.Offline;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;

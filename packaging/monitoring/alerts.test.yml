@@ -20,6 +20,24 @@ tests:
             exp_annotations: {summary: etcd member c does not respond}
       - {alertname: EtcdNoQuorum, eval_time: 9m}
 
+  - name: a user nears its share, and only one scrape has its name
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_share_ratio{job="etcd", instance="a", resource="database", holder="billing"}'
+        values: 0.9x5
+      - series: 'etcd_server_share_fullest_ratio{job="etcd", instance="a", resource="database"}'
+        values: 0.9x5
+      - series: 'etcd_server_share_fullest_ratio{job="etcd", instance="b", resource="database"}'
+        values: 0.9x5
+    alert_rule_test:
+      - alertname: EtcdShareNearlyUsed
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a, resource: database, holder: billing}
+            exp_annotations: {summary: billing holds 90% of its limit (database) on a; run etcdctl doctor}
+          - exp_labels: {severity: warning, job: etcd, instance: b, resource: database}
+            exp_annotations: {summary: a client holds 90% of its limit (database) on b; run etcdctl doctor}
+
   - name: two of three members are down
     interval: 1m
     input_series:

@@ -97,6 +97,16 @@ groups:
         annotations:
           summary: 'keys, leases and users take {{ $value | humanizePercentage }} of their memory on {{ $labels.instance }}; at 100 % it rejects writes'
 
+      # The holder is a user, or the prefix of a quota. Only a scrape as root or as a monitor has its name.
+      - alert: EtcdShareNearlyUsed
+        expr: >-
+          etcd_server_share_ratio >= 0.8
+          or (etcd_server_share_fullest_ratio >= 0.8 unless on (job, instance, resource) etcd_server_share_ratio)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ or $labels.holder "a client" }} holds {{ $value | humanizePercentage }} of its limit ({{ $labels.resource }}) on {{ $labels.instance }}; run etcdctl doctor'
+
       - alert: EtcdMemoryRejections
         expr: increase(etcd_server_memory_rejections_total[5m]) > 0
         labels: {severity: warning}
@@ -222,7 +232,7 @@ groups:
 
       - alert: EtcdAtRisk
         expr: >-
-          etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory", summary!~"has an? .* that expire. on [0-9-]+"}
+          etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory|shares", summary!~"has an? .* that expire. on [0-9-]+"}
           unless on (job, instance, summary) etcd_health_problem_delay_seconds
         for: 15m
         labels: {severity: warning}

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Rpc;
 
 namespace Etcdctl.Output;

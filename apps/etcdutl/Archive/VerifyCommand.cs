@@ -4,6 +4,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Restoring;
 

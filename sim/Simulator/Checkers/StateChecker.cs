@@ -34,6 +34,8 @@ internal sealed class StateChecker(World world)
 
     public AlarmChecker Alarms { get; } = new(world.Findings, world.Plan.HasQuotas);
 
+    public ShareChecker Shares { get; } = new(world);
+
     public V2Checker V2 { get; } = new();
 
     /// <summary>The highest index that any member has shown to its readers.</summary>
@@ -94,6 +96,8 @@ internal sealed class StateChecker(World world)
                 : null;
             if (difference is not null)
                 world.Findings.Add("divergence", $"at index {entry.Index}, {own.By} differs from {first.By}: it has {difference}");
+            if (entry.Index < (ulong)_model.Count)
+                Shares.CheckSizes(machine, rooms, _model[(int)entry.Index]);
             CheckV2(machine, rooms, entry, result);
             return;
         }
@@ -114,6 +118,7 @@ internal sealed class StateChecker(World world)
         if (entry.Index != (ulong)_model.Count || _model is not [.., var before])
             return;
         _model.Add(Execute(own, before));
+        Shares.CheckSizes(machine, rooms, _model[^1]);
         InternalRaftRequest? logged = ReadLogged(entry);
         world.Rights.Add(before, logged, error);
         SettleDoubts();

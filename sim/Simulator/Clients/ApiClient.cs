@@ -109,6 +109,7 @@ internal sealed class ApiClient(World world, string name)
         rights = world.Rights.Begin(machine, who);
         // The server's clock may reach the deadline before the client's.
         server.After(limit - Chance.Milliseconds(1, 30), "deadline", () => call.Abort(CallStatus.DeadlineExceeded));
+        world.States.Shares.Sent(request);
         call.Send(request);
         call.Send(null);
         HashSet<SimCall> open = machine.Ports.OpenCalls;
@@ -125,6 +126,8 @@ internal sealed class ApiClient(World world, string name)
             JudgeResponse(machine, (int)oldest, request, whole, error);
         if (!server.IsDead)
             world.States.Alarms.CheckCall(machine.Name, (int)applied, (int)published, request, whole, error);
+        if (!server.IsDead && ShareChecker.IsRejection(error))
+            world.States.Shares.CheckRejection(machine, (int)applied, who, error!, open.Count);
         // A stream that is cut off has shown what it sent until then.
         bool hasShown = error is not null && response.CalculateSize() > 0;
         if (hasShown && !server.IsDead)

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server;
+using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
@@ -39,7 +40,9 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
     public int LossPerTenThousand { get; set; } = 5;
 
     public static CallFate FateOf(EtcdError? error) =>
-        error is null ? CallFate.Answered : s_withoutEffect.Contains(error) ? CallFate.Refused : CallFate.Unknown;
+        error is null ? CallFate.Answered
+        : s_withoutEffect.Contains(error) || ShareChecker.IsRejection(error) ? CallFate.Refused
+        : CallFate.Unknown;
 
     public TimeSpan Latency() => chance.Between(s_fastest, s_slowest);
 

@@ -1,3 +1,4 @@
+using Etcd.Api;
 using Etcd.Api.Admission;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -27,15 +28,18 @@ internal sealed class LimitsFile
     /// <summary>Of the last version of the file that had no mistake.</summary>
     public IReadOnlyList<RateLimit> Limits { get; private set; } = [];
 
-    /// <summary>Gives the limits to the limiter, at once and then until canceled.</summary>
-    public async Task FollowAsync(RateLimiter limiter, CancellationToken cancellationToken)
+    /// <inheritdoc cref="Limits"/>
+    public IReadOnlyList<PrefixQuota> Quotas { get; private set; } = [];
+
+    /// <summary>Gives the limits to the API, at once and then until canceled.</summary>
+    public async Task FollowAsync(EtcdApi api, CancellationToken cancellationToken)
     {
-        limiter.Use(Limits);
         while (true)
         {
+            api.Limits.Use(Limits);
+            api.Quotas.Use(Quotas);
             await TimeProvider.System.DelayAligned(s_interval, cancellationToken);
             ReadAgain();
-            limiter.Use(Limits);
         }
     }
 
@@ -52,10 +56,10 @@ internal sealed class LimitsFile
     {
         try
         {
-            IReadOnlyList<RateLimit> limits = LimitsText.Parse(TextFile.Read(_path));
-            if (!limits.SequenceEqual(Limits))
-                _log.Info("read the rate limits", ("path", _path), ("limits", limits.Count));
-            Limits = limits;
+            (IReadOnlyList<RateLimit> limits, IReadOnlyList<PrefixQuota> quotas) = LimitsText.Parse(TextFile.Read(_path));
+            if (!limits.SequenceEqual(Limits) || !quotas.SequenceEqual(Quotas))
+                _log.Info("read the rate limits", ("path", _path), ("limits", limits.Count), ("quotas", quotas.Count));
+            (Limits, Quotas) = (limits, quotas);
             return null;
         }
         catch (Exception problem) when (problem is FormatException or TextEncodingException or IOException or UnauthorizedAccessException)

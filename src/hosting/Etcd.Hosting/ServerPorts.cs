@@ -108,7 +108,7 @@ internal sealed class ServerPorts(
         EtcdApi api = _clients.Api;
         run.Jobs.Start(run.Lifetime, "streams that need a leader", stopping => api.WatchLeaderAsync(_clients.Host, stopping));
         if (_reserved.Limits is { } limits)
-            run.Jobs.Start(run.Lifetime, "limits file", stopping => limits.FollowAsync(api.Limits, stopping));
+            run.Jobs.Start(run.Lifetime, "limits file", stopping => limits.FollowAsync(api, stopping));
         api.Health.Set(isServing: false);
         if (probes is not null)
             await TakeOverProbesAsync(probes, api);

@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Restoring.Job;
 

@@ -4,6 +4,7 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Sharing;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
@@ -21,6 +22,7 @@ using Etcd.Store.Backend;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
+using Etcd.Store.Sharing;
 using Etcd.Store.V2;
 
 namespace Etcd.Server;
@@ -149,6 +151,15 @@ public interface IMember
 
     /// <summary><see cref="MemoryUse.State"/> is over its limit.</summary>
     bool IsMemoryFull { get; }
+
+    /// <summary>What <see cref="MemoryUse.State"/> holds at this moment.</summary>
+    long StateBytes => 0;
+
+    /// <summary>What each user holds of the keys and leases; null if users have no shares.</summary>
+    UserHoldings? Holdings => null;
+
+    /// <summary>What is left of the database, the disk or the memory for the state.</summary>
+    Room RoomOf(Resource resource) => new(long.MaxValue);
 
     /// <summary>Null unless the member archives.</summary>
     ArchiveStatus? Archive { get; }

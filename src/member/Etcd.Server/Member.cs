@@ -6,6 +6,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Sharing;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
@@ -46,6 +47,7 @@ using Etcd.Store.Backend;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
+using Etcd.Store.Sharing;
 using Etcd.Store.V2;
 using LeaseStatus = Etcd.Store.Lease.LeaseStatus;
 
@@ -91,6 +93,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly LeaseCalls _leaseCalls;
     private readonly FencedCalls _fencedCalls;
     private readonly DataMemory _memory;
+    private readonly MemberRoom _room;
     private readonly Logins _logins;
     private readonly Logouts _logouts;
     private readonly NoSpaceAlarm _noSpace;
@@ -204,9 +207,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _choice.Stalls, _end.Fail, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
-        Quota = quota;
+        (Quota, Holdings) = (quota, new UserHoldings(_rooms.Mvcc, _rooms.Auth));
         var machine = new StateMachine(
-            _rooms.Mvcc, _rooms.Leases, _rooms.Auth, cluster, _rooms.V2, _rooms.Alarms, new StateMachineOptions { LocalMemberId = MemberId, Quota = Quota });
+            _rooms.Mvcc, _rooms.Leases, _rooms.Auth, cluster, _rooms.V2, _rooms.Alarms,
+            new StateMachineOptions { LocalMemberId = MemberId, Quota = Quota, Holdings = Holdings });
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, booted.Log, log.For("server/versions"));
@@ -224,6 +228,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), forwarding, _proposer,
             ReadBarrierAsync, () => leaseClock.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
+        _room = new MemberRoom(_rooms, _memory, memory, reserve, options);
         memory.Follow(MemoryUse.Log, () => LogBytes);
         var v2StartIndex = new V2StartIndex(_rooms.V2, cluster, capabilities, questions, clock);
         var wayBack = new WayBack(booted, files, options, capabilities);
@@ -262,7 +267,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _choice.Attach(Health, _upkeep);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_choice.Stalls, quorum, capabilities);
-        _upkeep.ScheduleMemory(memory);
+        _upkeep.ScheduleCounting(memory, _room, Holdings);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         AutopilotJob? autopilot = options.Autopilot.IsOn
             ? new AutopilotJob(_rooms, _view, _membership, connections, questions, options, observer, clock, log.For("server/autopilot"))
@@ -414,6 +419,12 @@ public sealed class Member : IMember, IAsyncDisposable
     public MemoryAccountant Memory { get; }
 
     public bool IsMemoryFull => _memory.IsFull;
+
+    public long StateBytes => _memory.Bytes;
+
+    public UserHoldings Holdings { get; }
+
+    public Room RoomOf(Resource resource) => _room.Of(resource);
 
     public IQuota Quota { get; }
 

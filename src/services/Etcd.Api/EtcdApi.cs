@@ -10,6 +10,7 @@ using Etcd.Api.Recipes;
 using Etcd.Api.Records;
 using Etcd.Api.Security;
 using Etcd.Api.Services;
+using Etcd.Api.Sharing;
 using Etcd.Api.Traffic;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
@@ -53,14 +54,18 @@ public sealed class EtcdApi : IDisposable
             Records.Blocking = audit.Blocks ? audit : null;
         }
         var pipeline = new RequestPipeline(member, Limits, Recorder, Records);
-        var callers = new Callers(member);
+        var rejections = new Rejections(registry);
+        var shares = new UserShares(member, rejections);
+        Sessions = new UserSessions(member, rejections);
+        Quotas = new PrefixQuotas(member.Kv, new ClientQuotas(member).Read, rejections);
+        var callers = new Callers(member, Sessions);
         Rights = new Rights(member, callers, options, clock);
         Security = new SecurityFacts(member, options, clock);
         Traffic = new TrafficCounter(member, clock);
         Records.Add(Traffic);
         var headers = new ResponseHeaders(member);
         _watches = new WatchService(member, callers, Records, headers, metrics, options, clock);
-        Routes = [.. CreateRoutes(callers, headers, metrics, registry)];
+        Routes = [.. CreateRoutes(callers, shares, headers, metrics, registry)];
         var gate = new MemberGate(member, metrics, Routes)
         {
             Fixes = new RefusalFixes(member, options),
@@ -84,6 +89,7 @@ public sealed class EtcdApi : IDisposable
         MemberChecks.Declare(member, options.Log);
         _openKeys?.Declare(member.Health);
         Rights.Legacy.Declare(member.Health);
+        new ShareHealth(member, shares, Sessions, Quotas).Declare(registry, Http.AdminMetrics);
         HealthMetrics.Register(member.Health, registry, Http.AdminMetrics);
         registry.AddSampledCounter("etcd_server_log_lines_lost_total", "Log lines that an output rejected.", () => options.Log.Loss.Lines);
     }
@@ -107,6 +113,10 @@ public sealed class EtcdApi : IDisposable
     public ApiOptions Options => _options;
 
     public RateLimiter Limits { get; }
+
+    public PrefixQuotas Quotas { get; }
+
+    public UserSessions Sessions { get; }
 
     public SecurityFacts Security { get; }
 
@@ -141,18 +151,20 @@ public sealed class EtcdApi : IDisposable
         _v2?.Dispose();
     }
 
-    private IEnumerable<Rpc> CreateRoutes(Callers callers, ResponseHeaders headers, ApiMetrics metrics, MetricRegistry registry)
+    private IEnumerable<Rpc> CreateRoutes(
+        Callers callers, UserShares shares, ResponseHeaders headers, ApiMetrics metrics, MetricRegistry registry)
     {
         var times = new ReadTimes(registry, _options, _clock);
         var space = new SpaceGuard(_member);
-        var requests = new KvRequests(_member, callers, space, times, _options);
+        var gate = new WriteGate(shares, Quotas, space, callers);
+        var requests = new KvRequests(_member, callers, gate, times, _options);
         var ownKv = new InProcessKv(_member, requests, callers, _stopping.Token);
         var sender = new ReplySender(_clock);
         return
         [
             .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
             .. _watches.Routes,
-            .. new LeaseService(_member, Rights, callers, headers, space, metrics) { Audit = Records.Audit }.Routes,
+            .. new LeaseService(_member, Rights, callers, headers, gate, metrics) { Audit = Records.Audit }.Routes,
             .. new ClusterService(_member, Rights, headers).Routes,
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,

@@ -34,7 +34,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     public void Start(StreamCall call)
     {
         if (!call.TryCount())
-            Finish(call, GrpcStatus.FromEtcdError(EtcdError.TooManyCalls));
+            Finish(call, GrpcStatus.FromEtcdError(call.WhyNoSession(EtcdError.TooManyCalls)));
         else if (call.Method.IsQuick is { } isQuick && call.TryTakeMessage(options.MaxReceiveMessageBytes) && isQuick(call.Message.Span))
             RunHandler(call);
         else
@@ -97,7 +97,9 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         GrpcStatus status;
         try
         {
-            status = call.IsWhole && !call.TryHoldMessage(call.Message.Length) ? EtcdError.TooManyLargeRequests : gate.Enter(call);
+            status = call.IsWhole && !call.TryHoldMessage(call.Message.Length)
+                ? call.WhyNoSession(EtcdError.TooManyLargeRequests)
+                : gate.Enter(call);
             if (status.IsOk)
             {
                 call.Start();

@@ -18,6 +18,9 @@ public record HttpRole(RequestDelegate? Http)
     /// <summary>Whether the common name in a client's certificate is the user of its calls (<c>--client-cert-auth</c>).</summary>
     public bool CertificateNamesUser { get; init; }
 
+    /// <summary>Is told of each connection before its first request.</summary>
+    public Action<ClientConnection>? Connected { get; init; }
+
     /// <summary>Only a login protects the listener, so its calls are served only while authentication is on.</summary>
     public bool NeedsAuthentication { get; init; }
 }

@@ -23,6 +23,9 @@ public sealed class LimitsFileTests : IDisposable
     [InlineData("- keys-per-second: NaN", "line 1: keys-per-second is \"NaN\"")]
     [InlineData("- keys-per-second: 1,5", "line 1: keys-per-second is \"1,5\"")]
     [InlineData("- user: a\n  bytes-per-second: 1MB", "line 2: bytes-per-second is \"1MB\"")]
+    [InlineData("- prefix: a\n  quota: lots", "line 2: quota is \"lots\"; write a size")]
+    [InlineData("- prefix: a\n  quota-keys: 1.5", "line 2: quota-keys is \"1.5\"")]
+    [InlineData("- user: a\n  quota: 1MB", "line 1: a quota is for a prefix")]
     [InlineData("- user: a", "line 1: this limit has no rate")]
     [InlineData("- user:\n  keys-per-second: 1", "line 1: user needs one value")]
     [InlineData("- user: *\n  keys-per-second: 1", "in quotes")]
@@ -32,6 +35,15 @@ public sealed class LimitsFileTests : IDisposable
     [InlineData("user: a", "line 1: the file must be a list")]
     public void Mistake_StopsTheStart_AndIsNamed(string text, string expected) =>
         Assert.Contains(expected, Assert.Throws<BootException>(() => Open(text)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void File_WithQuotas_HasThemBesideTheRates()
+    {
+        LimitsFile file = Open("- prefix: /a/\n  quota: 1.5 MiB\n- prefix: /b/\n  quota-keys: 1_000\n  keys-per-second: 5");
+
+        Assert.Equal([new PrefixQuota("/a/", 3 << 19, Keys: null), new PrefixQuota("/b/", Bytes: null, 1000)], file.Quotas);
+        Assert.Equal([new RateLimit { Prefix = "/b/", KeysPerSecond = 5 }], file.Limits);
+    }
 
     [Fact]
     public void ChangedFile_Counts_UnlessItHasAMistake()

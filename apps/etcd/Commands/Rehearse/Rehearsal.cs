@@ -3,6 +3,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Doctor.Moving;
+using Etcd.Foundation;
 using Etcd.Hosting.Restarting;
 using Etcd.Server.Boot;
 using Etcd.Store.Comparing;

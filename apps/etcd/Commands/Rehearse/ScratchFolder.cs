@@ -1,4 +1,5 @@
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Server.Boot;

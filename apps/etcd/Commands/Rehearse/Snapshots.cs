@@ -3,6 +3,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Rpc;
 using Etcd.Restoring.Offline;

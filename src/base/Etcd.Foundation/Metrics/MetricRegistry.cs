@@ -58,12 +58,17 @@ public sealed class MetricRegistry
     /// <summary>Counters with one label whose values somebody else already knows.</summary>
     /// <inheritdoc cref="AddSampledGauge"/>
     public void AddSampledCounters(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
-        Register(new SampledCounters(new MetricDescription(name, "counter", help, labelName), sample));
+        Register(new SampledCounters(new MetricDescription(name, "counter", help, labelName), () => sample().Select(AsRow)));
 
     /// <summary>The same for gauges.</summary>
     /// <inheritdoc cref="AddSampledGauge"/>
     public void AddSampledGauges(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
-        Register(new SampledCounters(new MetricDescription(name, "gauge", help, labelName), sample));
+        AddSampledGauges(name, help, [labelName], () => sample().Select(AsRow));
+
+    /// <summary>The same with several labels.</summary>
+    /// <inheritdoc cref="AddSampledGauge"/>
+    public void AddSampledGauges(string name, string help, string[] labelNames, Func<IEnumerable<(string[] Labels, double Value)>> sample) =>
+        Register(new SampledCounters(new MetricDescription(name, "gauge", help, labelNames), sample));
 
     /// <summary>A gauge that is 1 and says something in its labels.</summary>
     /// <param name="labelNames">Of every row.</param>
@@ -93,6 +98,8 @@ public sealed class MetricRegistry
         foreach (IMetricFamily family in _families.Values.OrderBy(family => family.Description.Name, StringComparer.Ordinal))
             family.Write(writer);
     }
+
+    private static (string[], double) AsRow((string Label, double Value) sample) => ([sample.Label], sample.Value);
 
     private TFamily Register<TFamily>(TFamily family)
         where TFamily : IMetricFamily => _families.TryAdd(family.Description.Name, family)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Api.Admission;
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Settings;
 using YamlDotNet.Core;
 
@@ -11,9 +12,16 @@ namespace Etcd.Hosting.Configuration;
 internal static class LimitsText
 {
     private const string User = "user", Prefix = "prefix", Requests = "requests-per-second", Bytes = "bytes-per-second", Keys = "keys-per-second";
+    private const string Quota = "quota", QuotaKeys = "quota-keys";
 
     /// <exception cref="FormatException">Names the line and what to write there.</exception>
-    public static IReadOnlyList<RateLimit> Parse(string text)
+    public static (IReadOnlyList<RateLimit> Rates, IReadOnlyList<PrefixQuota> Quotas) Parse(string text)
+    {
+        Entry[] entries = ParseEntries(text);
+        return ([.. entries.Select(static one => one.Rate).OfType<RateLimit>()], [.. entries.Select(static one => one.Quota).OfType<PrefixQuota>()]);
+    }
+
+    private static Entry[] ParseEntries(string text)
     {
         try
         {
@@ -38,35 +46,61 @@ internal static class LimitsText
         }
     }
 
-    private static RateLimit ParseLimit(YamlItem item)
+    private static Entry ParseLimit(YamlItem item)
     {
         if (item is not YamlMap map)
             throw Mistake(item.Line, $"a limit has lines such as '{Requests}: 100'");
         if (map.Repeated is [var (repeated, line), ..])
             throw Mistake(line, $"{repeated} stands twice in one limit; begin each limit with '- '");
         var limit = new RateLimit();
+        (long? bytes, long? keys) = (null, null);
         foreach ((string key, YamlItem value) in map.Pairs)
         {
-            limit = key.ToLowerInvariant() switch
+            switch (key.ToLowerInvariant())
             {
-                User => limit with { User = TextOf(key, value) },
-                Prefix => limit with { Prefix = TextOf(key, value) },
-                Requests => limit with { RequestsPerSecond = RateOf(key, value) },
-                Bytes => limit with { BytesPerSecond = RateOf(key, value) },
-                Keys => limit with { KeysPerSecond = RateOf(key, value) },
-                _ => throw Mistake(value.Line, $"{key} is not a part of a limit{NameSuggestion.For(key, [User, Prefix, Requests, Bytes, Keys], "")}"),
-            };
+                case Quota:
+                    bytes = ByteCount.Parse(DigitsOf(key, value)) is > 0 and var size ? size
+                        : throw Mistake(value.Line, $"{key} is \"{TextOf(key, value)}\"; write a size above 0, such as 100MB or 2GiB");
+                    break;
+                case QuotaKeys:
+                    keys = long.TryParse(DigitsOf(key, value), CultureInfo.InvariantCulture, out long count) && count > 0 ? count
+                        : throw Mistake(value.Line, $"{key} is \"{TextOf(key, value)}\"; write a whole number above 0, such as 10000");
+                    break;
+                default:
+                    limit = WithPart(limit, key, value);
+                    break;
+            }
         }
-        return limit is { RequestsPerSecond: null, BytesPerSecond: null, KeysPerSecond: null } ? throw Mistake(map.Line, $"this limit has no rate; add {Requests}, {Bytes} or {Keys}") : limit;
+        bool hasRate = limit is not { RequestsPerSecond: null, BytesPerSecond: null, KeysPerSecond: null };
+        if ((bytes ?? keys) is null)
+            return hasRate ? new(limit, null) : throw Mistake(map.Line, $"this limit has no rate; add {Requests}, {Bytes}, {Keys} or {Quota}");
+        return limit is { User: null, Prefix.Length: > 0 }
+            ? new(hasRate ? limit : null, new PrefixQuota(limit.Prefix, bytes, keys))
+            : throw Mistake(map.Line, $"a quota is for a prefix, whoever writes; give this limit a {Prefix} and no {User}");
     }
+
+    private static RateLimit WithPart(RateLimit limit, string key, YamlItem value) => key.ToLowerInvariant() switch
+    {
+        User => limit with { User = TextOf(key, value) },
+        Prefix => limit with { Prefix = TextOf(key, value) },
+        Requests => limit with { RequestsPerSecond = RateOf(key, value) },
+        Bytes => limit with { BytesPerSecond = RateOf(key, value) },
+        Keys => limit with { KeysPerSecond = RateOf(key, value) },
+        _ => throw Mistake(
+            value.Line, $"{key} is not a part of a limit{NameSuggestion.For(key, [User, Prefix, Requests, Bytes, Keys, Quota, QuotaKeys], "")}"),
+    };
+
+    private static string DigitsOf(string key, YamlItem value) => TextOf(key, value).Replace("_", "", StringComparison.Ordinal);
 
     private static string TextOf(string key, YamlItem value) =>
         value is YamlText { IsNull: false, Value.Length: > 0 } text ? text.Value : throw Mistake(value.Line, $"{key} needs one value; give it one, or leave the line out");
 
     private static double RateOf(string key, YamlItem value) =>
-        double.TryParse(TextOf(key, value).Replace("_", "", StringComparison.Ordinal), NumberStyles.Float, CultureInfo.InvariantCulture, out double rate) && double.IsNormal(rate) && rate > 0
+        double.TryParse(DigitsOf(key, value), NumberStyles.Float, CultureInfo.InvariantCulture, out double rate) && double.IsNormal(rate) && rate > 0
             ? rate
             : throw Mistake(value.Line, $"{key} is \"{TextOf(key, value)}\"; write a number above 0 without a unit, such as 1000 or 0.5, or leave the line out");
 
     private static FormatException Mistake(long line, string what) => new(string.Create(CultureInfo.InvariantCulture, $"line {line}: {what}"));
+
+    private sealed record Entry(RateLimit? Rate, PrefixQuota? Quota);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Etcd.Api;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Configuration;
+using Etcd.Http;
 using Etcd.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -14,6 +15,7 @@ internal static class ClientListeners
     /// tells TLS from clear text.</summary>
     public static void AddTo(GrpcHost host, EtcdApi api, ServerOptions options, TlsPolicy tls)
     {
+        api.Sessions.Descriptors = DescriptorBudget.OfProcess;
         // With HTTP on listeners of its own, the others serve only gRPC, so that requests of one kind cannot starve the other.
         bool isSplit = options.ListenClientHttpUrls.Count > 0;
         bool namesUsers = options.ClientTls.Settings.ClientCertAuth;
@@ -29,7 +31,7 @@ internal static class ClientListeners
                 bool isSecure = address.Any(TransportPolicies.IsSecure);
                 bool isMixed = isSecure && !address.All(TransportPolicies.IsSecure);
                 Action<ListenOptions>? secure = isSecure ? listener => tls.Secure(listener, kind, acceptsClearText: isMixed) : null;
-                host.Listen(address.Key, role, secure);
+                host.Listen(address.Key, role with { Connected = api.Sessions.Connected }, secure);
             }
         }
     }

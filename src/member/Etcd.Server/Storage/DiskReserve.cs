@@ -26,10 +26,13 @@ internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logg
 
     public bool IsSpent => _state == State.Spent && !HasRoom;
 
-    private bool HasRoom => files.FreeBytes(options.SnapDirectory) >= 2 * _bytes;
+    /// <summary>What the database's disk has free; null if that is unknown.</summary>
+    public long? FreeBytes => files.FreeBytes(options.SnapDirectory);
+
+    private bool HasRoom => FreeBytes >= 2 * _bytes;
 
     /// <summary>Whether the database's disk has so much room; true if that is unknown.</summary>
-    public bool HasFree(long bytes) => !(files.FreeBytes(options.SnapDirectory) < bytes);
+    public bool HasFree(long bytes) => !(FreeBytes < bytes);
 
     /// <summary>A disk on which no write has failed yet, at least since the start, and one soon will.</summary>
     public IEnumerable<HealthProblem> FindProblems()

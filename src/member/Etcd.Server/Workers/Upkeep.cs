@@ -17,6 +17,7 @@ using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Server.Versions;
 using Etcd.Store;
+using Etcd.Store.Sharing;
 
 namespace Etcd.Server.Workers;
 
@@ -71,7 +72,13 @@ internal sealed class Upkeep
         _timers.Every(ClusterCapabilities.RefreshInterval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
 
-    public void ScheduleMemory(MemoryAccountant memory) => _timers.Every(TimeSpan.FromSeconds(1), "memory", memory.Tick);
+    public void ScheduleCounting(MemoryAccountant memory, MemberRoom room, UserHoldings holdings) =>
+        _timers.Every(TimeSpan.FromSeconds(1), "memory and shares", () =>
+        {
+            memory.Tick();
+            holdings.Settle();
+            room.LookAtDisk();
+        });
 
     public void ScheduleTimeouts(Proposer proposer, ReadBarrier barrier, TokenProvider tokens)
     {

@@ -22,6 +22,9 @@ internal readonly ref struct NamedRange(ReadOnlySpan<byte> key, ReadOnlySpan<byt
     /// <summary>The answer shows its pairs.</summary>
     public bool IsShown { get; init; }
 
+    /// <summary>The size of the value that a put brings; null for other operations.</summary>
+    public int? ValueBytes { get; init; }
+
     /// <summary>A put writes its present value again.</summary>
     public bool KeepsValue { get; init; }
 
@@ -66,7 +69,12 @@ internal static class RequestRanges
                 break;
             case RequestOpKind.Put:
                 var put = PutRequestFields.Parse(request);
-                visitor.Visit(new NamedRange(put.Key, []) { KeepsValue = put.IgnoreValue, IsShown = put.PreviousKeyValue });
+                visitor.Visit(new NamedRange(put.Key, [])
+                {
+                    ValueBytes = put.Value.Length,
+                    KeepsValue = put.IgnoreValue,
+                    IsShown = put.PreviousKeyValue,
+                });
                 break;
             case RequestOpKind.DeleteRange:
                 var delete = DeleteRangeRequestFields.Parse(request);

@@ -96,8 +96,8 @@ public sealed class JsonGateway
             await RefuseAsync(context, new GrpcStatus(StatusCode.NotFound, "Not Found"));
         else if (!HttpMethods.IsPost(context.Request.Method))
             await RefuseAsync(context, new GrpcStatus(StatusCode.Unimplemented, "Method Not Allowed"));
-        else if (route.Method.IsStreaming && context.Features.Get<HttpCall>()?.Memory.TryPark(StreamBytes) == false)
-            await RefuseAsync(context, EtcdError.TooManyCalls);
+        else if (route.Method.IsStreaming && context.Features.Get<HttpCall>() is { } outer && !outer.Memory.TryPark(StreamBytes))
+            await RefuseAsync(context, outer.WhyNoSession(EtcdError.TooManyCalls));
         else
             await CallAsync(context, route, acceptsCertificate);
     }

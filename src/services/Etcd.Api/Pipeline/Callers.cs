@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Api.Sharing;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
@@ -17,7 +18,8 @@ namespace Etcd.Api.Pipeline;
 /// <item>a token in the metadata <c>token</c>, also an empty one, or in <c>authorization</c>, with or without <c>Bearer </c>;</item>
 /// <item>with <c>--client-cert-auth</c>, the common name of the client's certificate.</item>
 /// </list></remarks>
-public sealed class Callers(IMember member)
+/// <param name="sessions">Is told whose each connection is; null for a look-up that does not count.</param>
+public sealed class Callers(IMember member, UserSessions? sessions = null)
 {
     private const string Bearer = "Bearer ";
     private const int MaxAttempts = 10;
@@ -29,9 +31,11 @@ public sealed class Callers(IMember member)
     private readonly VerifiedPasswords _passwords = new(member);
     private readonly DisputedRights _disputed = new(member);
 
+    internal UserSessions? Sessions => sessions;
+
     /// <summary>Sets <see cref="Call.Caller"/>. It stays until users or roles change, unless the call may outlast its token.</summary>
     /// <returns>At once, and nobody, while authentication is off.</returns>
-    /// <exception cref="EtcdException">The token is invalid.</exception>
+    /// <exception cref="EtcdException">The token is invalid, or the connection is beyond its user's share.</exception>
     public ValueTask<Identity> ResolveAsync(Call call) => ResolveAsync(call, member.Auth.Current);
 
     /// <summary>For a check against that view. In a later one authentication may be off, and the caller would be nobody.</summary>
@@ -176,8 +180,8 @@ public sealed class Callers(IMember member)
         string? token = TokenOf(call);
         if (BasicCredentials.Of(token) is (string name, string password) && call.Accepts.HasFlag(Credentials.Password))
         {
-            // Only root has a use for one, and the same name may be that of a v2 user, whose every request would cost a bcrypt.
-            if (view.CheckAdmin(new Identity(name, view.Revision)) is null && view.PasswordHashOf(name) is { IsEmpty: false } hash
+            // Only root and monitors have a use for one, and the same name may be that of a v2 user, whose every request would cost a bcrypt.
+            if (view.CheckMonitor(new Identity(name, view.Revision)) is null && view.PasswordHashOf(name) is { IsEmpty: false } hash
                 && await _passwords.IsRightAsync(hash.ToStringUtf8(), password, call.CancellationToken))
             {
                 caller = new Caller(name, Credentials.Password, view.Revision, view.Revision);
@@ -193,6 +197,8 @@ public sealed class Callers(IMember member)
             caller = new Caller(client.CommonName, Credentials.Certificate, EveryRevision, view.Revision);
         }
         call.Caller = caller ?? (call.Caller?.Proof.HasFlag(Credentials.V2User) == true ? call.Caller : null);
-        return IdentityOf(caller);
+        return caller is not null && sessions?.Claim(call.Connection, caller.Name) is { } surplus
+            ? throw new EtcdException(surplus)
+            : IdentityOf(caller);
     }
 }

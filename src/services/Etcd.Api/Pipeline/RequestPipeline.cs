@@ -82,7 +82,7 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
 
         Need need = known ?? route.Cost(call);
         if (need.Kind == NeedKind.Parked)
-            return call.Memory.TryPark(need.Bytes) ? await route.RunAsync(call) : EtcdError.TooManyLargeRequests;
+            return call.Memory.TryPark(need.Bytes) ? await route.RunAsync(call) : call.WhyNoSession(EtcdError.TooManyLargeRequests);
         for (long reserved = 0; need.Bytes >= 2 * reserved && need.Bytes > CallMemory.TinyBytes;)
         {
             ValueTask reserving = call.Memory.ReserveAsync(need.Bytes - reserved);

@@ -119,6 +119,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         bool beginsSession = call.GetHeader(GrpcHeaders.Session) is "true";
         string token = await member.AuthenticateAsync(request.Name, password, memory, beginsSession, call.CancellationToken);
         call.Caller = new Caller(request.Name, Credentials.Password);
+        if (callers.Sessions?.Claim(call.Connection, request.Name) is { } surplus)
+            return surplus;
         call.WriteMessage(new AuthenticateResponse { Header = headers.Create(), Token = token });
         return GrpcStatus.Ok;
     }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Sharing;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
@@ -18,22 +19,24 @@ namespace Etcd.Api.Services;
 /// built on it share this class.</summary>
 /// <remarks>Requests stay encoded. A request that is not a protobuf message throws <see cref="RpcException"/>; any other rejection is
 /// returned in the result.</remarks>
-public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space, ReadTimes times, ApiOptions options)
+internal sealed class KvRequests(IMember member, Callers callers, WriteGate gate, ReadTimes times, ApiOptions options)
 {
     /// <param name="request">Encoded PutRequest; may be reused when this returns.</param>
     public ValueTask<ApplyResult> PutAsync(ServerCall call, ReadOnlyMemory<byte> request)
     {
         EtcdError? rejection;
+        List<Claim>? claims;
         try
         {
             // Compat: a full database is reported before an invalid request (docs/formats/api.md#put).
-            rejection = space.Check(RequestCost.Put(request.Span)) ?? RequestValidation.Put(request.Span);
+            rejection = gate.Check(call, RequestOpKind.Put, request.Span, RequestCost.Put(request.Span), out claims)
+                ?? RequestValidation.Put(request.Span);
         }
         catch (WireFormatException problem)
         {
             throw Malformed(problem);
         }
-        return rejection is null ? callers.ProposeAsync(call, RequestKind.Put, request) : Rejected(rejection);
+        return rejection is null ? gate.ProposeAsync(call, RequestKind.Put, request, claims) : Rejected(rejection);
     }
 
     /// <param name="request">Encoded DeleteRangeRequest; may be reused when this returns.</param>
@@ -48,10 +51,12 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
     public ValueTask<ApplyResult> TxnAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong = false)
     {
         EtcdError? rejection;
+        List<Claim>? claims;
         bool isReadOnly = false;
         try
         {
-            rejection = space.Check(RequestCost.Txn(request.Span)) ?? RequestValidation.Txn(request.Span, options.MaxTxnOps);
+            rejection = gate.Check(call, RequestOpKind.Txn, request.Span, RequestCost.Txn(request.Span), out claims)
+                ?? RequestValidation.Txn(request.Span, options.MaxTxnOps);
             if (rejection is null)
                 isReadOnly = RequestValidation.IsReadOnly(request.Span);
         }
@@ -62,9 +67,9 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         if (rejection is not null)
             return Rejected(rejection);
         return isReadOnly ? ReadOnlyTxnAsync(call, request, isLong)
-            : DisputedTxn.Find(request.Span) is not { } disputed ? callers.ProposeAsync(call, RequestKind.Txn, request)
+            : DisputedTxn.Find(request.Span) is not { } disputed ? gate.ProposeAsync(call, RequestKind.Txn, request, claims)
             : disputed.KeepsDeletedKey || (member.HasGoMember && disputed.PutsDeletedKey) ? Rejected(EtcdError.DuplicateKey)
-            : callers.ProposeAsync(call, RequestKind.Txn, disputed.EncodeForLog());
+            : gate.ProposeAsync(call, RequestKind.Txn, disputed.EncodeForLog(), claims);
     }
 
     /// <summary>Whether a Range asks for one key.</summary>

@@ -1,5 +1,6 @@
 using Etcd.Api.Pipeline;
 using Etcd.Api.Records;
+using Etcd.Api.Sharing;
 using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -14,7 +15,7 @@ using LeaseStatus = Etcd.Protocol.Rpc.LeaseStatus;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Lease (docs/formats/api.md#leases).</summary>
-internal sealed class LeaseService(IMember member, Rights rights, Callers callers, ResponseHeaders headers, SpaceGuard space, ApiMetrics metrics)
+internal sealed class LeaseService(IMember member, Rights rights, Callers callers, ResponseHeaders headers, WriteGate gate, ApiMetrics metrics)
 {
     private const string Service = "etcdserverpb.Lease";
     private const long MaxTtlSeconds = 9_000_000_000;
@@ -48,7 +49,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
 
     private async ValueTask<GrpcStatus> GrantAsync(ServerCall call)
     {
-        if (space.Check(RequestCost.LeaseGrant) is { } full)
+        if (gate.Check(call, kind: null, request: [], RequestCost.LeaseGrant, out List<Claim>? claims) is { } full)
             return full;
         LeaseGrantRequest request = call.Parse(LeaseGrantRequest.Parser);
         if (request.TTL > MaxTtlSeconds)
@@ -57,7 +58,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         request.TTL = Math.Max(request.TTL, member.MinimumLeaseSeconds);
         if (request.ID == 0)
             request.ID = member.NextLeaseId();
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseGrant, request));
+        return headers.Reply(call, await gate.GrantAsync(call, request, claims));
     }
 
     private async ValueTask<GrpcStatus> RevokeAsync(ServerCall call)

@@ -8,6 +8,9 @@ namespace Etcd.Api.Services;
 /// (docs/formats/peer.md#quota).</summary>
 public sealed class SpaceGuard(IMember member)
 {
+    /// <summary>False if every write is rejected, whoever makes it.</summary>
+    public bool HasRoom => !member.IsDiskFull && !member.IsMemoryFull && !member.Alarms.HasNoSpace && member.Quota.HasRoomFor(1);
+
     /// <param name="costBytes">From <see cref="Store.Apply.RequestCost"/>; 0 for a request that always may.</param>
     public EtcdError? Check(long costBytes)
     {

@@ -2,7 +2,10 @@ using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Records;
 using Etcd.Api.Services;
+using Etcd.Api.Sharing;
 using Etcd.Audit.Records;
+using Etcd.Foundation.Memory;
+using Etcd.Foundation.Sharing;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -32,6 +35,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private static readonly SlowLane s_lowPriority = new();
 
     private readonly CallRecords _records;
+    private readonly UserSessions? _users;
     private readonly ResponseHeaders _headers;
     private readonly WatchSendTimes _times;
     private readonly ServerCall _call;
@@ -52,6 +56,7 @@ internal sealed class WatchSession : IAsyncDisposable
         ApiOptions options, TimeProvider clock)
     {
         _records = records;
+        _users = callers.Sessions;
         _headers = headers;
         _times = times;
         _call = call;
@@ -232,7 +237,9 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         ReadOnlyMemory<byte> key = request.Key.IsEmpty ? s_zeroKey : request.Key.Memory;
         WatchPermit permit = await _guard.CheckAsync(key, request.RangeEnd.Memory);
-        EtcdError? rejection = permit.Refusal ?? await _records.AnnounceAsync(_call, Verbs.Watch);
+        SessionAccount? account = permit is { Refusal: null, Owner.UserName: var user } ? _users?.AccountOf(user) : null;
+        ShareUse? excess = account?.Reject(account.UseOfMemory(SessionKind.Bulk), key.Length + request.RangeEnd.Length);
+        EtcdError? rejection = excess is { } use ? Rejections.ErrorOf(use) : permit.Refusal ?? await _records.AnnounceAsync(_call, Verbs.Watch);
         _records.Record(_call, Verbs.Watch, rejection is null ? GrpcStatus.Ok : rejection);
         if (rejection is not null)
         {
@@ -243,7 +250,8 @@ internal sealed class WatchSession : IAsyncDisposable
             _stream.Client = _stream.Client with { User = owner.UserName };
         if (request.ProgressNotify)
             StartProgressTimer();
-        _guard.Create(new WatchCreate(key, request.RangeEnd.Memory, request.StartRevision, request.WatchId, FlagsOf(request)), permit);
+        var create = new WatchCreate(key, request.RangeEnd.Memory, request.StartRevision, request.WatchId, FlagsOf(request));
+        _guard.Create(create with { Account = account }, permit);
     }
 
     private void StartProgressTimer()

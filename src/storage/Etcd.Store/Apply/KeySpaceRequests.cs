@@ -21,7 +21,7 @@ internal sealed class KeySpaceRequests(MvccStore mvcc, Lessor lessor, AlarmStore
     public AppliedEntry Grant(in LoggedRequest logged)
     {
         LeaseGrantRequest request = logged.Read(LeaseGrantRequest.Parser);
-        if (lessor.Grant(request.ID, request.TTL, logged.Context.Now, out long grantedSeconds) is { } refusal)
+        if (lessor.Grant(request.ID, request.TTL, logged.Context.Now, out long grantedSeconds, logged.Author) is { } refusal)
             return logged.Respond(ApplyResult.Refused(refusal));
         var response = new LeaseGrantResponse { ID = request.ID, TTL = grantedSeconds };
         return logged.Respond(ApplyResult.Done(mvcc.AppliedRevision, response.ToByteArray()));

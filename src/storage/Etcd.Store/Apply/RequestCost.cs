@@ -10,7 +10,7 @@ public static class RequestCost
     /// <summary>Transactions may nest this deep; etcd's own limit is its operation limit, 128 by default.</summary>
     public const int MaxTxnDepth = 512;
 
-    private const long PutOverhead = 256;
+    public const long PutOverhead = 256;
 
     /// <param name="request">Encoded PutRequest.</param>
     /// <exception cref="WireFormatException">Malformed.</exception>

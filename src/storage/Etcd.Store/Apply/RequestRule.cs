@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
+using Etcd.Store.Sharing;
 using Google.Protobuf;
 
 namespace Etcd.Store.Apply;
@@ -33,6 +34,9 @@ internal sealed record RequestRule(RequestKind Kind, RequestRight Right, WhenCor
 /// <param name="Identity">Nobody while authentication is off.</param>
 internal readonly record struct LoggedRequest(ulong Id, ulong Index, ReadOnlyMemory<byte> Body, Identity Identity, ApplyContext Context)
 {
+    /// <summary>For whom the keys and leases that it adds count; null if for nobody.</summary>
+    public Author? Author { get; init; }
+
     /// <exception cref="InvalidProtocolBufferException">Malformed.</exception>
     public T Read<T>(MessageParser<T> parser)
         where T : IMessage<T> => parser.ParseFrom(Body.Span);

@@ -8,6 +8,7 @@ using Etcd.Store.Auth;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
+using Etcd.Store.Sharing;
 using Etcd.Store.V2;
 using Google.Protobuf;
 
@@ -69,7 +70,11 @@ public sealed class StateMachine
     }
 
     /// <summary>Notes that a snapshot has replaced the database, so that the next new entry updates the database's layout.</summary>
-    public void DatabaseReplaced() => _isDatabaseReady = false;
+    public void DatabaseReplaced()
+    {
+        _isDatabaseReady = false;
+        _options.Holdings?.Load();
+    }
 
     // Updates the layout of a database that an older etcd wrote. It runs in the transaction of the first entry that the database lacks.
     private void PrepareDatabase()
@@ -101,7 +106,8 @@ public sealed class StateMachine
         AuthView auth = _auth.Current;
         // The user name is decoded only when authentication is on.
         Identity identity = auth.Enabled ? new Identity(_userNames.Decode(fields.AppliedAs), fields.AuthRevision) : Identity.None;
-        var request = new LoggedRequest(fields.Id, entry.Index, entry.Data[fields.Body], identity, context);
+        Author? author = auth.Enabled && rule.Cost is not null ? _options.Holdings?.AuthorOf(_userNames.Decode(fields.UserName)) : null;
+        var request = new LoggedRequest(fields.Id, entry.Index, entry.Data[fields.Body], identity, context) { Author = author };
         int writes = _mvcc.DatabaseWrites;
         try
         {
@@ -144,7 +150,9 @@ public sealed class StateMachine
             return request.Respond(ApplyResult.Refused(rejection));
         // Computing a transaction's cost also parses it, so a malformed transaction fails before it changes anything.
         bool hadSpace = rule.Cost is null || HasSpaceFor(rule.Cost(body));
+        KeySizes before = _mvcc.AppliedSizes;
         AppliedEntry applied = rule.Apply(request);
+        request.Author?.Add(_mvcc.AppliedSizes - before);
         if (!hadSpace && applied.Result.Error is null)
             return OverQuota(applied);
         return ReferenceEquals(auth, _auth.Current) ? applied : applied with { Effects = applied.Effects | ApplyEffects.AuthChanged };

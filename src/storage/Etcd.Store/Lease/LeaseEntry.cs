@@ -1,3 +1,5 @@
+using Etcd.Store.Sharing;
+
 namespace Etcd.Store.Lease;
 
 /// <summary>One lease. Guarded by the lessor's lock.</summary>
@@ -11,6 +13,9 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
     private SortedSet<byte[]>? _keys;
 
     public long Id { get; } = id;
+
+    /// <summary>Null if this member has not applied the grant since it opened its database, or authentication was off.</summary>
+    public Author? Author { get; init; }
 
     /// <summary>TTL at the grant, in seconds; never below the minimum.</summary>
     public long TtlSeconds { get; } = ttlSeconds;

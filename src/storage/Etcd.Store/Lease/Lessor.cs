@@ -3,6 +3,7 @@ using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
+using Etcd.Store.Sharing;
 
 namespace Etcd.Store.Lease;
 
@@ -101,7 +102,8 @@ public sealed class Lessor : ILeaseKeys
     /// <param name="leaseId">Chosen by the client or by the member that took the call; not 0.</param>
     /// <param name="ttlSeconds">Raised to the minimum if below it.</param>
     /// <param name="grantedSeconds">The TTL that the lease got.</param>
-    public EtcdError? Grant(long leaseId, long ttlSeconds, TimeSpan now, out long grantedSeconds)
+    /// <param name="author">For whom it counts until it is removed.</param>
+    public EtcdError? Grant(long leaseId, long ttlSeconds, TimeSpan now, out long grantedSeconds, Author? author = null)
     {
         grantedSeconds = 0;
         if (leaseId == 0)
@@ -114,7 +116,8 @@ public sealed class Lessor : ILeaseKeys
                 return EtcdError.LeaseExists;
             // Compat: a TTL below the minimum, even a negative one, is raised and not refused.
             grantedSeconds = Math.Max(ttlSeconds, _options.MinimumTtlSeconds);
-            var lease = new LeaseEntry(leaseId, grantedSeconds, 0);
+            var lease = new LeaseEntry(leaseId, grantedSeconds, 0) { Author = author };
+            author?.AddLeases(1);
             _leases.Add(leaseId, lease);
             _counts = _counts with { Granted = _counts.Granted + 1 };
             _options.Granted?.Invoke(grantedSeconds);
@@ -136,6 +139,7 @@ public sealed class Lessor : ILeaseKeys
             if (!_leases.Remove(leaseId, out LeaseEntry? lease))
                 return;
             _counts = _counts with { Revoked = _counts.Revoked + 1 };
+            lease.Author?.AddLeases(-1);
             foreach (byte[] key in lease.SortedKeys())
             {
                 _leaseOfKey.Remove(key);

@@ -102,6 +102,9 @@ public sealed class MvccStore : IDisposable
     /// <summary>A counter that grows with each write to any bucket during one entry. Only the apply thread may read it.</summary>
     internal int DatabaseWrites => _backend.ActiveOperations;
 
+    /// <summary>What all keys take, published or not. Only the apply thread may read it.</summary>
+    internal KeySizes AppliedSizes => _index.Total;
+
     /// <summary>The listener that is notified of deleted keys. It is set before the first entry is applied.</summary>
     public IDeletionListener? Deletions { get => _changes.Deletions; set => _changes.Deletions = value; }
 

@@ -41,16 +41,21 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>Under the hub's lock.</summary>
     public void ShareAmong(int streams) => QueueBytes = Math.Min(options.WatchQueueBytes, Math.Max(LeastBytes, AllQueuesBytes / Math.Max(streams, 1)));
 
-    /// <param name="isReserved">See <see cref="WatchCreate.IsReserved"/>.</param>
-    public bool TryAddWatch(byte[] key, byte[]? end, bool isReserved)
+    public bool TryAddWatch(byte[] key, byte[]? end, in WatchCreate request)
     {
-        if (!isReserved)
-            return options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end));
-        options.Memory.Charge(MemoryUse.Sessions, BytesOf(key, end));
+        if (request.IsReserved)
+            options.Memory.Charge(MemoryUse.Sessions, BytesOf(key, end));
+        else if (!options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end)))
+            return false;
+        request.Account?.Add(BytesOf(key, end));
         return true;
     }
 
-    public void RemoveWatch(byte[] key, byte[]? end) => options.Memory.Charge(MemoryUse.Sessions, -BytesOf(key, end));
+    public void RemoveWatch(Watcher watcher)
+    {
+        options.Memory.Charge(MemoryUse.Sessions, -BytesOf(watcher.Key, watcher.End));
+        watcher.Account?.Add(-BytesOf(watcher.Key, watcher.End));
+    }
 
     /// <summary>At most so much do the events of these streams take. Their sum alone counts shared events many times. Under the hub's
     /// lock.</summary>

@@ -206,7 +206,7 @@ public sealed class WatchHub : IDisposable
             if (stream.Closing is not null)
                 return -1;
             string? rejection = WhyNot(stream, key, end, request)
-                ?? (_budget.TryAddWatch(key, end, request.IsReserved) ? null : EtcdError.TooManyWatches);
+                ?? (_budget.TryAddWatch(key, end, request) ? null : EtcdError.TooManyWatches);
             if (rejection is not null)
             {
                 RejectLocked(stream, rejection);
@@ -216,6 +216,7 @@ public sealed class WatchHub : IDisposable
             var watcher = new Watcher(stream, id, key, end, single, request.Flags, request.StartRevision)
             {
                 KnownRevision = request.StartRevision > 0 ? request.StartRevision - 1 : _revision,
+                Account = request.Account,
             };
             stream.Watchers.Add(id, watcher);
             stream.Queue.Add(new WatchPiece { Created = true, WatchId = id, HeaderRevision = _revision });
@@ -362,7 +363,7 @@ public sealed class WatchHub : IDisposable
 
     private void Drop(Watcher watcher)
     {
-        _budget.RemoveWatch(watcher.Key, watcher.End);
+        _budget.RemoveWatch(watcher);
         if (watcher.State == WatcherState.Synced)
             _synced.Remove(watcher);
         else if (watcher.State is WatcherState.Behind or WatcherState.CatchingUp)

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Sharing;
+
 namespace Etcd.Store.Watch;
 
 /// <summary>All watches of one client call, and the bounded queue of responses to send to it.</summary>
@@ -136,6 +138,9 @@ public readonly record struct WatchCreate(
     /// <summary>Whether the call has already reserved memory for this watch, so that the watch is not rejected for lack of
     /// memory.</summary>
     public bool IsReserved { get; init; }
+
+    /// <summary>The user for whom the watch's memory counts; null for nobody.</summary>
+    public SessionAccount? Account { get; init; }
 }
 
 [Flags]

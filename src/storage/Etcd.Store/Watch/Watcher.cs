@@ -1,3 +1,4 @@
+using Etcd.Foundation.Sharing;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Store.Watch;
@@ -30,6 +31,9 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     public long Id => id;
 
     public byte[] Key => key;
+
+    /// <inheritdoc cref="WatchCreate.Account"/>
+    public SessionAccount? Account { get; init; }
 
     /// <summary>Exclusive; null: no end.</summary>
     public byte[]? End => end;

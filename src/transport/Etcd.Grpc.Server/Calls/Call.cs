@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Etcd.Http;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 
 namespace Etcd.Grpc.Server;
@@ -93,6 +94,9 @@ public abstract class Call : IRequestSource
     }
 
     public virtual void Start() => _startedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>The error after memory among the sessions was denied: that of the user's share, or else the usual one.</summary>
+    public EtcdError WhyNoSession(EtcdError usual) => Connection.Sessions.Rejection is { } message ? usual with { Message = message } : usual;
 
     /// <summary>Gives back what <see cref="Memory"/> holds. Most calls never make one.</summary>
     public void ReleaseMemory() => _memory?.Release();

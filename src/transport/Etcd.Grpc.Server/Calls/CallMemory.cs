@@ -98,10 +98,10 @@ public sealed class CallMemory(Call call)
     public bool TryHold(SessionKind kind, long bytes)
     {
         bytes = bytes <= TinyBytes ? 0 : bytes;
-        if (bytes > _sessionBytes && !Accountant.TryChargeSession(kind, bytes - _sessionBytes))
+        if (bytes > _sessionBytes && !call.Connection.Sessions.TryCharge(kind, bytes - _sessionBytes))
             return false;
         if (bytes < _sessionBytes)
-            Accountant.Charge(MemoryUse.Sessions, bytes - _sessionBytes);
+            call.Connection.Sessions.Charge(bytes - _sessionBytes);
         _sessionBytes = bytes;
         return true;
     }

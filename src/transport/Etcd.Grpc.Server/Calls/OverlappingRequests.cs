@@ -67,7 +67,7 @@ public sealed class OverlappingRequests<TResponse>(
     {
         if (_waiting.Count == MostRequests || !mayOverlap())
             return false;
-        if (!call.Connection.Accountant.TryChargeOptional(SessionKind.Bulk, RequestBytes))
+        if (!call.Connection.Sessions.TryCharge(SessionKind.Bulk, RequestBytes, isOptional: true))
             return false;
         _chargedBytes += RequestBytes;
         return true;
@@ -87,7 +87,7 @@ public sealed class OverlappingRequests<TResponse>(
     private void ReleaseMemory()
     {
         if (_chargedBytes > 0)
-            call.Connection.Accountant.Charge(MemoryUse.Sessions, -_chargedBytes);
+            call.Connection.Sessions.Charge(-_chargedBytes);
         _chargedBytes = 0;
     }
 }

@@ -81,7 +81,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Counts the call among the sessions until its end.</summary>
     /// <returns>False if there is no memory for it.</returns>
     public bool TryCount() => _isCounted =
-        Method.IsStreaming ? Connection.Accountant.TryChargeSession(SessionKind.Bulk, OwnBytes) : Connection.TryBeginCall(OwnBytes);
+        Method.IsStreaming ? Connection.Sessions.TryCharge(SessionKind.Bulk, OwnBytes) : Connection.TryBeginCall(OwnBytes);
 
     /// <summary>Counts a message for which no work memory is reserved.</summary>
     /// <returns>False if there is no memory for it.</returns>
@@ -273,13 +273,13 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private void HoldMessage(long bytes)
     {
         if (!TryHoldMessage(bytes))
-            throw new RpcException(EtcdError.TooManyLargeRequests);
+            throw new RpcException(WhyNoSession(EtcdError.TooManyLargeRequests));
     }
 
     private void EndCount()
     {
         if (_isCounted && Method.IsStreaming)
-            Connection.Accountant.Charge(MemoryUse.Sessions, -OwnBytes);
+            Connection.Sessions.Charge(-OwnBytes);
         else if (_isCounted)
             Connection.EndCall(OwnBytes);
         _isCounted = false;

@@ -50,8 +50,13 @@ public sealed class ClientConnection
     /// <summary>Owns the memory of the connection and of its calls.</summary>
     public MemoryAccountant Accountant { get; init; } = s_unlimited;
 
+    /// <summary>Takes every charge of the connection's calls to the accountant's sessions.</summary>
+    public ConnectionSessions Sessions { get => field ??= new ConnectionSessions(Accountant); init; }
+
     /// <summary>Null for a call from inside the process.</summary>
     internal ConnectionMemory? Memory { get; init; }
+
+    public static int BytesOf(bool isSecure) => Bytes + (isSecure ? TlsBytes : 0);
 
     /// <summary>Before a long response is written as a whole: waits while connections are being evicted.</summary>
     public ValueTask WaitForRoomAsync() => Memory?.WaitForRoomAsync() ?? default;
@@ -67,9 +72,9 @@ public sealed class ClientConnection
         int calls = Interlocked.Increment(ref _calls);
         if (calls == 1)
         {
-            Accountant.Charge(MemoryUse.Sessions, bytes);
+            Sessions.Charge(bytes);
         }
-        else if (!Accountant.TryChargeSession(calls <= FewCalls ? SessionKind.Call : SessionKind.Bulk, bytes))
+        else if (!Sessions.TryCharge(calls <= FewCalls ? SessionKind.Call : SessionKind.Bulk, bytes))
         {
             Interlocked.Decrement(ref _calls);
             return false;
@@ -80,6 +85,6 @@ public sealed class ClientConnection
     public void EndCall(long bytes)
     {
         Invariant.Holds(Interlocked.Decrement(ref _calls) >= 0, "a call ends once");
-        Accountant.Charge(MemoryUse.Sessions, -bytes);
+        Sessions.Charge(-bytes);
     }
 }

@@ -39,7 +39,7 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
 
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) =>
-        connection => ServeAsync(connection, next, ClientConnection.Bytes + (isSecure ? ClientConnection.TlsBytes : 0));
+        connection => ServeAsync(connection, next, ClientConnection.BytesOf(isSecure));
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, int bytes)
     {

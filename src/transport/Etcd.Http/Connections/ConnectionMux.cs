@@ -49,14 +49,29 @@ internal sealed class ConnectionMux(
             IsSecure = isSecure,
             Memory = memory,
             Accountant = limits.Memory,
+            Sessions = new ConnectionSessions(limits.Memory, ClientConnection.BytesOf(isSecure), connection.Abort),
             CertificateNamesUser = role.CertificateNamesUser,
             NeedsAuthentication = role.NeedsAuthentication,
             ClientCertificate = isSecure ? connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate : null,
         };
         connection.Features.Set(client);
         connection.Features.Set(role);
+        try
+        {
+            role.Connected?.Invoke(client);
+            await ServeAsync(connection, client, isHttp2, log);
+        }
+        finally
+        {
+            client.Sessions.MoveTo(null);
+        }
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, ClientConnection client, bool isHttp2, ConnectionLog log)
+    {
+        (PipeReader input, ConnectionMemory memory) = (connection.Transport.Input, client.Memory!);
         // Sending on the socket itself saves a copy.
-        ConnectedSocket? socket = isSecure ? null : connection.Features.Get<ConnectedSocket>();
+        ConnectedSocket? socket = client.IsSecure ? null : connection.Features.Get<ConnectedSocket>();
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)
         {

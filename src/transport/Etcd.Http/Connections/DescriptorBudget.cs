@@ -14,6 +14,9 @@ public sealed class DescriptorBudget(long? descriptors)
     /// <summary>How many connections may be open if that many descriptors stay reserved for other purposes.</summary>
     public long MostConnections(int reserved) => descriptors is { } limit ? Math.Max(limit - reserved, limit / 4) : long.MaxValue;
 
+    /// <summary>How many more of those connections may be opened.</summary>
+    public long FreeConnections(int reserved) => MostConnections(reserved) - Interlocked.Read(ref _connections);
+
     internal long Add() => Interlocked.Increment(ref _connections);
 
     internal long Remove() => Interlocked.Decrement(ref _connections);

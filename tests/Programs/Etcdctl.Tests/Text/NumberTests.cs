@@ -1,4 +1,5 @@
 using Etcd.Cli.Text;
+using Etcd.Foundation;
 
 namespace Etcdctl.Tests.Text;
 

@@ -34,9 +34,6 @@ internal sealed record Page(string Target, Need? Need = null, string? Secret = n
             : caller.LoginBy(door.PassesCertificate, access);
         bool isClosed = door.IsPasswordPort && !(access.IsOn && Target is "/version" or "/health");
         Verdict verdict = isClosed ? Verdict.Denied : who.Judge(Need is null ? [] : [Need], access);
-        // A password counts only for root.
-        if (caller.Basic is not null && Need == s_monitor && Target == "/metrics" && !isClosed)
-            verdict = who.Judge([s_root], access);
 
         using HttpResponseMessage response = await clients.SendAsync("GET", door.Url + Target, caller);
         bool isDenied = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;

@@ -62,7 +62,7 @@ internal static class MemberFlags
         },
         Duration("raft-read-timeout", Member, "5s", "Close a connection to another member that has sent nothing for this long (at least 5s).", static (o, v) => o.Peer.ReadTimeout = AtLeast(v)) with { Since = "3.5" },
         Duration("raft-write-timeout", Member, "5s", "Close a connection to another member that has accepted no data for this long (at least 5s).", static (o, v) => o.Peer.WriteTimeout = AtLeast(v)) with { Since = "3.5" },
-        Text("limits-file", Member, "", "YAML file with requests, bytes and keys per second for users and key prefixes; read again when it changes.", static (o, v) => o.LimitsFile = v) with { Since = Setting.OnlyHere },
+        Text("limits-file", Member, "", "YAML file with rates for users and key prefixes, and quotas for prefixes; read again when it changes.", static (o, v) => o.LimitsFile = v) with { Since = Setting.OnlyHere },
         Long("memory-limit", Member, 0, "Bytes of memory that the server may use (0 is what the machine or container allows).", static (o, v) => o.MemoryLimitBytes = v) with { Since = Setting.OnlyHere },
         Bool("memory-mlock", Member, false, "Keep the memory of the process in RAM; needs LimitMEMLOCK=infinity or CAP_IPC_LOCK.", static (o, v) => o.MemoryLock = v) with { Since = "3.6" },
     ];

@@ -67,6 +67,9 @@ internal sealed class KeyIndex
     /// <summary>Length of the longest key that was ever written. Any thread.</summary>
     public int LongestKeyBytes { get; private set; }
 
+    /// <summary>What all keys take, with everything that was written.</summary>
+    public KeySizes Total { get; private set; }
+
     public int FreePages => _arena.FreePages;
 
     public int HistoryCount => _histories.Count;
@@ -291,6 +294,7 @@ internal sealed class KeyIndex
 
     private void AddSizes(in KeySizes change)
     {
+        Total += change;
         for (int level = 0; level < _leafLevel; level++)
         {
             IndexPage branch = _arena.Page(_pages[level]);

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Etcd.Cli.Text;
+namespace Etcd.Foundation;
 
 /// <summary>Sizes for humans, in powers of 1000, as etcdctl prints them: <c>20 kB</c>, <c>6.2 MB</c>.</summary>
 public static class ByteCount

@@ -1,9 +1,10 @@
 global using Environment = System.Environment;
 using System.Runtime.CompilerServices;
+using Etcd.Grpc.Server;
 using Etcd.Simulation.Scheduling;
 
 // These take the place of classes that use real threads. Each move to another thread is a new turn.
-#pragma warning disable IDE0130, IDE0161, CA1822
+#pragma warning disable IDE0060, IDE0130, IDE0161, CA1822
 namespace Etcd.Api
 {
     /// <summary>The real one lists its keys in the order of their hash codes, which differ from run to run.</summary>
@@ -31,14 +32,14 @@ namespace Etcd.Api.Pipeline
     {
         public static int ManyKeys => Foundation.FailPoints.Limit.Of(2000, least: 2);
 
-        public static async Task Enter(CancellationToken cancellationToken)
+        public static async Task Enter(Call call)
         {
+            CancellationToken cancellationToken = call.CancellationToken;
             await Task.Yield();
             cancellationToken.ThrowIfCancellationRequested();
         }
 
-        public static Task EnterFor(int keys, CancellationToken cancellationToken) =>
-            keys < ManyKeys ? Task.CompletedTask : Enter(cancellationToken);
+        public static Task EnterFor(int keys, Call call) => keys < ManyKeys ? Task.CompletedTask : Enter(call);
     }
 }
 
@@ -59,7 +60,7 @@ namespace Etcd.Server.Tokens
 {
     internal sealed class PasswordWorkers : IDisposable
     {
-        public async Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellationToken)
+        public async Task<T> RunAsync<T>(string user, Func<T> work, CancellationToken cancellationToken)
         {
             await Task.Yield();
             cancellationToken.ThrowIfCancellationRequested();

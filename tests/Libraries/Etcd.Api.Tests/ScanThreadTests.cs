@@ -55,7 +55,7 @@ public sealed class ScanThreadTests
     {
         var free = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         for (int i = 0; i < WorkerCount.ForThisMachine; i++)
-            ScanThreads.Enter(CancellationToken.None).OnCompleted(free.Task.Wait);
+            new ScanThreads(isShort: false, user: "", CancellationToken.None).OnCompleted(free.Task.Wait);
         Task<T> reading = read();
         try
         {

@@ -13,6 +13,9 @@ public sealed class WorkReservation(MemoryAccountant accountant)
 
     public long Bytes => _smallBytes + _largeBytes;
 
+    /// <summary>Whose turn the request takes in the large queue. Empty without a user.</summary>
+    public string User { get; set; } = "";
+
     /// <summary>Waits for more memory.</summary>
     /// <param name="isLarge">Takes the large queue whatever the size.</param>
     public async ValueTask GrowAsync(long bytes, bool isLarge, CancellationToken cancellationToken)
@@ -20,14 +23,29 @@ public sealed class WorkReservation(MemoryAccountant accountant)
         // From the small queue to the large one and never back, or each could wait for the other.
         if (isLarge || _largeBytes > 0 || _smallBytes + bytes > SmallBytes)
         {
-            await accountant.LargeQueue.TakeAsync(bytes, _largeBytes, cancellationToken);
+            await accountant.LargeQueue.TakeAsync(bytes, _largeBytes, User, mostWaiting: null, cancellationToken);
             _largeBytes += bytes;
         }
         else
         {
-            await accountant.SmallQueue.TakeAsync(bytes, _smallBytes, cancellationToken);
+            await accountant.SmallQueue.TakeAsync(bytes, _smallBytes, User, mostWaiting: null, cancellationToken);
             _smallBytes += bytes;
         }
+    }
+
+    /// <summary>Waits in the large queue for the memory of a body that its client has begun to send.</summary>
+    /// <returns>False if too many wait, and this user has most of them. That can also happen after a wait.</returns>
+    public async ValueTask<bool> TryGrowForBodyAsync(long bytes, CancellationToken cancellationToken)
+    {
+        // Each that waits may have a window of its request in the backlog, and they may fill a third of it.
+        long mostWaiting = accountant.LimitOf(MemoryUse.Backlog) / 3 / accountant.RequestWindowBytes;
+        if (!await accountant.LargeQueue.TakeAsync(bytes, _largeBytes, User, mostWaiting, cancellationToken))
+        {
+            accountant.CountRejection(MemoryUse.Work);
+            return false;
+        }
+        _largeBytes += bytes;
+        return true;
     }
 
     /// <summary>The client sets the pace until the result is disposed of. If it stalls while others wait, it is evicted.</summary>

@@ -56,13 +56,14 @@ internal sealed class Logins(
         if (Bcrypt.Validate(password) is { } invalid)
             throw new EtcdException(invalid);
         byte[] hash = await _workers.RunAsync(
-            () => Bcrypt.Hash(password, bcryptCost, SecureRandom.GetBytes(Bcrypt.SaltBytes)), cancellationToken);
+            user: "", () => Bcrypt.Hash(password, bcryptCost, SecureRandom.GetBytes(Bcrypt.SaltBytes)), cancellationToken);
         return Convert.ToBase64String(hash);
     }
 
     /// <summary>See <see cref="IMember.VerifyPasswordAsync"/>.</summary>
+    /// <remarks>No two users have the same salt, so the hash stands for the user in the queue.</remarks>
     public ValueTask<bool> VerifyAsync(string bcryptText, string password, CancellationToken cancellationToken) =>
-        new(_workers.RunAsync(() => Bcrypt.Verify(Encoding.UTF8.GetBytes(bcryptText), password), cancellationToken));
+        new(_workers.RunAsync(user: bcryptText, () => Bcrypt.Verify(Encoding.UTF8.GetBytes(bcryptText), password), cancellationToken));
 
     public void Dispose() => _workers.Dispose();
 
@@ -70,7 +71,7 @@ internal sealed class Logins(
     {
         if (memory is not null && memory.Knows(view, userName, password))
             return;
-        if (await _workers.RunAsync(() => view.CheckPassword(userName, password), cancellationToken) is { } refusal)
+        if (await _workers.RunAsync(userName, () => view.CheckPassword(userName, password), cancellationToken) is { } refusal)
         {
             log.Warn("invalid authentication was requested", ("user", userName), ("error", refusal.Message));
             throw new EtcdException(refusal);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 
@@ -13,16 +12,15 @@ internal sealed class PasswordWorkers : IDisposable
     /// <summary>If more than this many waited, their clients would give up before they are served.</summary>
     private const int MaxWaiting = 1000;
 
-    private readonly BlockingCollection<Action> _waiting = new(MaxWaiting);
-    private int _hasThreads;
+    private readonly FairThreads _threads = new("etcd-login", WorkerCount.ForThisMachine, MaxWaiting);
 
-    /// <exception cref="EtcdException">Too many wait already.</exception>
+    /// <param name="user">Whose turn the work takes.</param>
+    /// <exception cref="EtcdException">Too many wait, and this user has most of them.</exception>
     /// <exception cref="OperationCanceledException">The caller left; work that has not begun is dropped.</exception>
-    public Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellationToken)
+    public Task<T> RunAsync<T>(string user, Func<T> work, CancellationToken cancellationToken)
     {
-        StartThreads();
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!TryAdd(Work))
+        if (!_threads.TryAdd(user, Work, displaced: () => answer.SetException(new EtcdException(EtcdError.TooManyRequests))))
             throw new EtcdException(EtcdError.TooManyRequests);
         return answer.Task.WaitAsync(cancellationToken);
 
@@ -35,32 +33,5 @@ internal sealed class PasswordWorkers : IDisposable
         }
     }
 
-    public void Dispose() => _waiting.CompleteAdding();
-
-    /// <summary>At the first password: a member that the simulator kills would leave its threads behind.</summary>
-    private void StartThreads()
-    {
-        if (Interlocked.Exchange(ref _hasThreads, 1) == 1)
-            return;
-        for (int i = 0; i < WorkerCount.ForThisMachine; i++)
-            new Thread(Run) { Name = $"etcd-login-{i}", IsBackground = true }.Start();
-    }
-
-    private bool TryAdd(Action work)
-    {
-        try
-        {
-            return _waiting.TryAdd(work);
-        }
-        catch (InvalidOperationException)
-        {
-            return false; // The member stops.
-        }
-    }
-
-    private void Run()
-    {
-        foreach (Action work in _waiting.GetConsumingEnumerable())
-            work();
-    }
+    public void Dispose() => _threads.Dispose();
 }

@@ -41,7 +41,7 @@ internal sealed class MonitorService(
         if (!response.MayHash)
         {
             Task<IReadOnlyList<MemberHash>> others = member.AskForHashesAsync(request.Revision, call.CancellationToken);
-            Task<IReadOnlyList<MemberHash>> own = HashAsync(request.Revision, call.CancellationToken);
+            Task<IReadOnlyList<MemberHash>> own = HashAsync(request.Revision, call);
             MemberHash[] hashes =
                 [.. (await Task.WhenAll(own, others)).SelectMany(static some => some).OrderBy(static one => one.MemberId)];
             List<uint> different = [.. hashes.Select(static one => one.Hash).Distinct()];
@@ -58,10 +58,10 @@ internal sealed class MonitorService(
     }
 
     /// <returns>Empty if the revision is compacted, or in the future.</returns>
-    private async Task<IReadOnlyList<MemberHash>> HashAsync(long revision, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<MemberHash>> HashAsync(long revision, Call call)
     {
-        await ScanThreads.Enter(cancellationToken);
-        return member.Kv.HashKv(revision, out KeyValueHash hash, cancellationToken) is null
+        await ScanThreads.Enter(call);
+        return member.Kv.HashKv(revision, out KeyValueHash hash, call.CancellationToken) is null
             ? [new MemberHash(member.MemberId, hash.Hash, hash.CompactRevision, member.Kv.CurrentRevision)]
             : [];
     }

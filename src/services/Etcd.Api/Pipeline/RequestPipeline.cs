@@ -95,7 +95,7 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
         call.IsScan = need.Kind == NeedKind.Scan;
         if (need.Kind != NeedKind.Whole || need.Bytes <= CallMemory.SmallBodyBytes)
             return await route.RunAsync(call);
-        await ScanThreads.Enter(call.CancellationToken);
+        await ScanThreads.Enter(call);
         GrpcStatus status = await route.RunAsync(call);
         long bytes = call.ResponseBytes > 0 ? call.ResponseBytes : need.Bytes;
         if (status.IsOk && bytes > CallMemory.SmallBodyBytes)

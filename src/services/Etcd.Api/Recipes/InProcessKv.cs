@@ -96,7 +96,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                     throw new EtcdException(EtcdError.Compacted);
                 if (piece.Stored is not null)
                 {
-                    await ScanThreads.EnterFor(piece.EventCount, call.CancellationToken);
+                    await ScanThreads.EnterFor(piece.EventCount, call);
                     piece = stream.Measure(piece);
                 }
                 for (int i = 0; i < piece.EventCount; i++)

@@ -142,7 +142,7 @@ internal sealed class KvRequests(IMember member, Callers callers, WriteGate gate
         long openedAt = times.Now;
         await (caller ?? callers.ResolveAsync(call));
         if (isLong)
-            await ScanThreads.Enter(call.CancellationToken);
+            await ScanThreads.Enter(call);
         else if (!isOfOneKey)
             WorkBatch.FinishEarly(); // Other readers of the same barrier should not have to wait for this range.
         // Users may have changed, or authentication been switched on, while the call waited for its thread.
@@ -194,7 +194,7 @@ internal sealed class KvRequests(IMember member, Callers callers, WriteGate gate
         if (!RequestValidation.IsSerializable(request.Span))
             await member.ReadBarrierAsync(call.CancellationToken);
         if (isLong)
-            await ScanThreads.Enter(call.CancellationToken);
+            await ScanThreads.Enter(call);
         AuthView view = member.Auth.Current;
         Identity identity = await callers.ResolveAsync(call, view);
         if (view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } denied)

@@ -136,7 +136,7 @@ internal sealed class MaintenanceService(
     private async ValueTask<GrpcStatus> HashAsync(ServerCall call)
     {
         long began = clock.GetTimestamp();
-        await ScanThreads.Enter(call.CancellationToken);
+        await ScanThreads.Enter(call);
         uint hash = member.Backend.Hash();
         metrics.Hash.Observe(clock.GetElapsedTime(began));
         call.WriteMessage(new HashResponse { Header = headers.Create(), Hash = hash });
@@ -147,7 +147,7 @@ internal sealed class MaintenanceService(
     {
         HashKVRequest request = call.Parse(HashKVRequest.Parser);
         long began = clock.GetTimestamp();
-        await ScanThreads.Enter(call.CancellationToken);
+        await ScanThreads.Enter(call);
         EtcdError? refusal = member.Kv.HashKv(request.Revision, out KeyValueHash hash, call.CancellationToken);
         metrics.HashByRevision.Observe(clock.GetElapsedTime(began));
         if (refusal is not null)
@@ -164,7 +164,7 @@ internal sealed class MaintenanceService(
 
     private async ValueTask<GrpcStatus> SnapshotAsync(ServerCall call)
     {
-        await ScanThreads.Enter(call.CancellationToken); // Opening waits for a commit.
+        await ScanThreads.Enter(call); // Opening waits for a commit.
         using BackendSnapshot snapshot = member.Backend.OpenSnapshot();
         V2Appendix? v2 = member.V2.HasUserData ? new(member.V2.Capture(), snapshot.ConsistentIndex, snapshot.Key) : null;
         await Task.Yield();

@@ -25,7 +25,7 @@ internal sealed class ReplySender(TimeProvider clock)
         bool isGivenUp = false;
         await using ITimer timer = clock.CreateTimer(CatchUp, state: null, s_second, s_second);
         if (call.WantsPreview && reply.BodyBytes > PieceBytes)
-            await ScanThreads.Enter(call.CancellationToken);
+            await ScanThreads.Enter(call);
         call.FlushesSmallParts = !call.Connection.Accountant.HasBacklogRoom;
         IBufferWriter<byte> output = begin();
         if (call.WantsPreview)

@@ -50,7 +50,7 @@ internal sealed class SpaceService(IMember member, Rights rights, Callers caller
             Identity who = await callers.ResolveAsync(call, view);
             if (FindVisible(view, who, request.Prefix.Span, out List<(byte[], byte[])>? ranges) is { } denial)
                 return denial;
-            await ScanThreads.Enter(call.CancellationToken);
+            await ScanThreads.Enter(call);
             UsageResponse response = member.Kv.Usage(request, ranges, call.CancellationToken);
             // The scan may have seen keys that were written after the caller lost a right.
             AuthView now = member.Auth.Current;

@@ -143,7 +143,7 @@ internal sealed class WatchSession : IAsyncDisposable
                 _drained.Set();
             if (piece.Stored is not null)
             {
-                await ScanThreads.EnterFor(piece.EventCount, _call.CancellationToken);
+                await ScanThreads.EnterFor(piece.EventCount, _call);
                 piece = _stream.Measure(piece);
             }
             if (!_guard.IsCurrent)
@@ -175,7 +175,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async ValueTask PreviewAsync(WatchPiece piece)
     {
-        await ScanThreads.EnterFor(piece.EventCount, _call.CancellationToken);
+        await ScanThreads.EnterFor(piece.EventCount, _call);
         _call.Preview(output =>
         {
             piece.Stored?.Preview(output);

@@ -19,7 +19,6 @@ namespace Etcd.Store.Watch;
 public sealed class WatchHub : IDisposable
 {
     private const int MaxClosedPerStep = 64;
-    private static int MaxWatchersPerStep => Limit.Of(512, least: 1);
 
     /// <summary>The number of consecutive reads of damaged history, which take some seconds, after which watchers are cancelled. A repair
     /// usually ends their streams earlier, and clients then resume by themselves.</summary>
@@ -28,7 +27,7 @@ public sealed class WatchHub : IDisposable
     private readonly WatchBudget _budget;
     private readonly Lock _lock = new();
     private readonly WatcherSet _synced = new(tables: 256);
-    private readonly Queue<Watcher> _behind = new();
+    private readonly WatchersBehind _behind = new();
     private readonly HashSet<WatchStream> _streams = [];
     private long _takenEvents;
     private readonly List<Watcher> _found = [];
@@ -36,7 +35,6 @@ public sealed class WatchHub : IDisposable
     private long _revision;
     private int _behindCount;
     private int _damagedReads;
-    private bool _servesOldest;
 
     internal WatchHub(MvccStore store, MvccOptions options)
     {
@@ -120,7 +118,10 @@ public sealed class WatchHub : IDisposable
     /// <returns>True if calling again at once makes progress.</returns>
     public bool CatchUpStep()
     {
-        List<Watcher> chosen = Choose(out long target);
+        List<Watcher> chosen;
+        long target;
+        lock (_lock)
+            (chosen, target) = (_behind.Choose(), _revision);
         if (chosen.Count == 0)
             return false;
         HistoryBatch history = HistoryBatch.Read(Store, chosen, target, _budget.MaxCopiedBytes);
@@ -134,7 +135,7 @@ public sealed class WatchHub : IDisposable
                 HandOut(almost, HistoryBatch.Read(Store, almost, _revision, _budget.MaxCopiedBytes));
             foreach (Watcher watcher in chosen)
                 Settle(watcher);
-            return !history.IsDamaged && _behind.Any(static watcher => watcher.Stream.Queue.HasRoomOrWaits());
+            return !history.IsDamaged && _behind.All.Any(static watcher => watcher.Stream.Queue.HasRoomOrWaits());
         }
     }
 
@@ -150,7 +151,8 @@ public sealed class WatchHub : IDisposable
         {
             List<WatchStream> streams = [.. _streams.Where(stream => isWanted(stream.Client))];
             count = streams.Sum(static stream => stream.Watchers.Count);
-            IEnumerable<Watcher> behind = _behind.Where(watcher => watcher.State == WatcherState.Behind && isWanted(watcher.Stream.Client));
+            IEnumerable<Watcher> behind = _behind.All
+                .Where(watcher => watcher.State == WatcherState.Behind && isWanted(watcher.Stream.Client));
             reports = [.. behind.Union(streams.SelectMany(static stream => stream.Watchers.Values)).Take(most).Select(watcher => WatchReport.Of(watcher, _revision))];
         }
         return [.. reports.OrderByDescending(static report => report.RevisionsBehind)];
@@ -381,7 +383,7 @@ public sealed class WatchHub : IDisposable
     private void WaitBehind(Watcher watcher)
     {
         watcher.State = WatcherState.Behind;
-        _behind.Enqueue(watcher);
+        _behind.Add(watcher);
         _behindCount++;
     }
 
@@ -474,48 +476,6 @@ public sealed class WatchHub : IDisposable
             return;
         FallBehind(watcher, events[0].Revision.Main);
         Tell(WatchChange.QueueFull, watcher);
-    }
-
-    private List<Watcher> Choose(out long target)
-    {
-        List<Watcher> chosen = [];
-        lock (_lock)
-        {
-            target = _revision;
-            // Every second step serves the watchers that are furthest behind. They join the others as they reach them, so all of them
-            // together read the history about twice. The steps in between go round, so that no watcher waits for that whole pass.
-            long? start = (_servesOldest = !_servesOldest) ? OldestWanted() : null;
-            for (int left = _behind.Count; left > 0 && chosen.Count < MaxWatchersPerStep; left--)
-            {
-                Watcher watcher = _behind.Dequeue();
-                if (watcher.State != WatcherState.Behind)
-                    continue;
-                // One batch of history serves watchers whose next revisions are close to each other.
-                bool isClose = start is null || Math.Abs(watcher.NextRevision - start.Value) <= HistoryBatch.MaxRevisions;
-                if (isClose && watcher.Stream.Queue.HasRoomOrWaits())
-                {
-                    start ??= watcher.NextRevision;
-                    watcher.State = WatcherState.CatchingUp;
-                    chosen.Add(watcher);
-                    continue;
-                }
-                _behind.Enqueue(watcher);
-            }
-        }
-        return chosen;
-    }
-
-    /// <summary>The oldest revision that a watcher with space in its queue misses; null if there is no such watcher.</summary>
-    private long? OldestWanted()
-    {
-        long? oldest = null;
-        foreach (Watcher watcher in _behind)
-        {
-            bool isOlder = watcher.State == WatcherState.Behind && watcher.NextRevision < (oldest ?? long.MaxValue);
-            if (isOlder && watcher.Stream.Queue.HasRoomOrWaits())
-                oldest = watcher.NextRevision;
-        }
-        return oldest;
     }
 
     private void HandOut(List<Watcher> watchers, HistoryBatch history)

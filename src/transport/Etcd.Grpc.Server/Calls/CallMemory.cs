@@ -28,7 +28,7 @@ public sealed class CallMemory(Call call)
     {
         if (bytes <= TinyBytes)
             return;
-        await (_work ??= new WorkReservation(Accountant)).GrowAsync(bytes, isLarge: false, call.CancellationToken);
+        await WorkOf(call.Caller?.Name).GrowAsync(bytes, isLarge: false, call.CancellationToken);
         await call.Connection.WaitForRoomAsync();
     }
 
@@ -38,18 +38,15 @@ public sealed class CallMemory(Call call)
     /// <exception cref="EtcdException">Too many wait, or the client stalled while others did.</exception>
     public async ValueTask<T> ReceiveAsync<T>(long bytes, int copies, Http2Stream? stream, Func<CancellationToken, ValueTask<T>> read)
     {
-        // Each that waits may have a window of its request in the backlog, and they may fill a third of it.
-        if (Accountant.LargeQueue.Count > Accountant.LimitOf(MemoryUse.Backlog) / 3 / Accountant.RequestWindowBytes)
-        {
-            Accountant.CountRejection(MemoryUse.Work);
-            throw new EtcdException(EtcdError.TooManyLargeRequests);
-        }
-        ValueTask waiting = (_work ??= new WorkReservation(Accountant)).GrowAsync(bytes * copies, isLarge: true, call.CancellationToken);
+        // A body is read before its caller is known, so the certificate of its connection stands for the user.
+        WorkReservation work = WorkOf(call.Caller?.Name ?? (call.Connection.CertificateNamesUser ? call.Connection.CommonName : null));
+        ValueTask<bool> waiting = work.TryGrowForBodyAsync(bytes * copies, call.CancellationToken);
         stream = waiting.IsCompleted ? null : stream;
         stream?.SetParked(true);
         try
         {
-            await waiting;
+            if (!await waiting)
+                throw new EtcdException(EtcdError.TooManyLargeRequests);
         }
         finally
         {
@@ -58,7 +55,7 @@ public sealed class CallMemory(Call call)
         // Not disposed of: an eviction may come after the end.
         var evicted = new CancellationTokenSource();
         await using CancellationTokenRegistration link = call.CancellationToken.Register(evicted.Cancel);
-        using MemoryHolder holder = _work.WaitForClient(bytes, () => _ = evicted.CancelAsync());
+        using MemoryHolder holder = work.WaitForClient(bytes, () => _ = evicted.CancelAsync());
         // What arrives lies in its connection's buffers, and must not count a second time.
         Accountant.Charge(MemoryUse.Backlog, -bytes);
         try
@@ -73,6 +70,12 @@ public sealed class CallMemory(Call call)
         {
             Accountant.Charge(MemoryUse.Backlog, bytes);
         }
+    }
+
+    private WorkReservation WorkOf(string? user)
+    {
+        (_work ??= new WorkReservation(Accountant)).User = user ?? "";
+        return _work;
     }
 
     /// <summary>Sends what was written. A client that stalls is cut off if others wait for the work memory of its call.</summary>

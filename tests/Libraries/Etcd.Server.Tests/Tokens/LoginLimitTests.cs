@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Tokens;
 using Microsoft.Extensions.Time.Testing;
@@ -25,6 +26,25 @@ public sealed class LoginLimitTests
     }
 
     [Fact]
+    public async Task Password_OfAnotherUser_DisplacesOneOfTheFlood()
+    {
+        using var workers = new PasswordWorkers();
+        using var running = new CountdownEvent(WorkerCount.ForThisMachine);
+        var release = new TaskCompletionSource<bool>();
+        for (int i = 0; i < WorkerCount.ForThisMachine; i++)
+            _ = workers.RunAsync("flood", () => running.Signal() | release.Task.GetAwaiter().GetResult(), Cancellation);
+        running.Wait(Cancellation);
+        Task<bool>[] flood = [.. Enumerable.Range(0, 1000).Select(_ => workers.RunAsync("flood", static () => true, Cancellation))];
+
+        Task<bool> other = workers.RunAsync("other", static () => true, Cancellation);
+        release.SetResult(true);
+
+        Assert.True(await other);
+        Assert.Equal(EtcdError.TooManyRequests, (await Assert.ThrowsAsync<EtcdException>(() => flood[^1])).Error);
+        await Task.WhenAll(flood[..^1]);
+    }
+
+    [Fact]
     public async Task Passwords_BeyondTheQueue_AreRejected_AndThoseOfCallersWhoLeftAreNotHashed()
     {
         using var workers = new PasswordWorkers();
@@ -35,11 +55,11 @@ public sealed class LoginLimitTests
         EtcdException full = Assert.Throws<EtcdException>(() =>
         {
             for (int i = 0; i < 5000; i++)
-                _ = workers.RunAsync(Hash, leaving.Token);
+                _ = workers.RunAsync("flood", Hash, leaving.Token);
         });
         await leaving.CancelAsync();
         release.SetResult(true);
-        while (await Record.ExceptionAsync(() => workers.RunAsync(static () => true, Cancellation)) is EtcdException)
+        while (await Record.ExceptionAsync(() => workers.RunAsync("flood", static () => true, Cancellation)) is EtcdException)
             await Task.Yield();
 
         Assert.Equal(EtcdError.TooManyRequests, full.Error);

@@ -40,6 +40,30 @@ public class WatchHubTests
     }
 
     [Fact]
+    public void CatchUp_BesideAnotherUsersFlood_GetsEverySecondStep()
+    {
+        const int Writes = 2500;
+        using var fixture = new StoreFixture();
+        using WatchReader flood = new(fixture.Store.Watches), neighbour = new(fixture.Store.Watches);
+        (flood.Stream.Client, neighbour.Stream.Client) = (new WatchClient("", "flood", ""), new WatchClient("", "neighbour", ""));
+        for (int i = 0; i < Writes; i++)
+            fixture.Put("k", "v");
+        for (int i = 0; i < 5000; i++)
+            flood.Stream.Create(new WatchCreate("other"u8.ToArray(), default, StartRevision: 2, WatchId: 0, WatchFlags.None));
+        neighbour.Stream.Create(new WatchCreate("k"u8.ToArray(), default, StartRevision: 2, WatchId: 0, WatchFlags.None));
+
+        int events = 0;
+        for (int step = 0; step < 6; step++)
+        {
+            flood.ReadAll();
+            fixture.Store.Watches.CatchUpStep();
+            events += neighbour.ReadEvents().Count;
+        }
+
+        Assert.Equal(Writes, events);
+    }
+
+    [Fact]
     public void Watches_MoreThanFit_AreRefusedUntilOthersEnd()
     {
         using var fixture = new StoreFixture(options: new MvccOptions { Memory = new(Heaps.WithSessions(133_000)) });

@@ -5,6 +5,7 @@ using Etcd.Benchmarks.Load.Everyday;
 using Etcd.Benchmarks.Load.Flooding;
 using Etcd.Benchmarks.Load.Growth;
 using Etcd.Benchmarks.Load.Kubernetes;
+using Etcd.Benchmarks.Load.Neighbours;
 using Etcd.Benchmarks.Load.Sickness;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
@@ -41,6 +42,7 @@ internal static class Program
                             api-server ENDPOINT,… URL TOKEN NODES PODS
                             growth SCENARIO SIZE ENDPOINT METRICS-URL FOLDER SERVER FLAG…
                             sick FAULT|control-plane SECONDS LOG-FOLDER SERVER FLAG…
+                            neighbours|careless ENDPOINT FOLDER SECONDS MISTAKE
                             floods --help
                 """);
             return 2;
@@ -68,6 +70,8 @@ internal static class Program
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "sick": await SickCommand.RunAsync(arguments[1], TimeSpan.FromSeconds(first), arguments[3], arguments[4..]); break;
+            case "neighbours": await NeighboursCommand.RunAsync(endpoint, arguments[2], second, arguments[4]); break;
+            case "careless": await NeighboursCommand.MakeMistakeAsync(endpoint, arguments[2], second, arguments[4]); break;
             case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
             case "kubernetes":
                 return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4], arguments[5..]);

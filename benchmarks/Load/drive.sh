@@ -1,4 +1,4 @@
-# Sourced by `api-server`, `everyday`, `growth`, `leases`, `quiet`, `sick` and `upstream`, which set $cases first.
+# Sourced by `api-server`, `everyday`, `growth`, `leases`, `neighbours`, `quiet`, `sick` and `upstream`, which set $cases first.
 # It checks their arguments and programs, and runs the loads of `Load everyday`.
 # shellcheck shell=bash
 source benchmarks/Load/members.sh

@@ -13,7 +13,7 @@ internal sealed class Neighbour(SharedCluster cluster) : IDisposable
     /// <summary>One step for each of the four requests takes 20 ms, and so many steps take half a second.</summary>
     private const int StepsPerConnection = 100;
 
-    private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(5), s_patience = TimeSpan.FromSeconds(5);
     private static readonly string s_key = SharedCluster.PrefixOf(SharedCluster.Neighbour) + "key";
 
     private readonly EtcdClientOptions _options = cluster.OptionsOf(SharedCluster.Neighbour);
@@ -58,7 +58,7 @@ internal sealed class Neighbour(SharedCluster cluster) : IDisposable
         long began = Stopwatch.GetTimestamp();
         try
         {
-            await send().WaitAsync(SharedCluster.Patience);
+            await send().WaitAsync(s_patience);
         }
         catch (Exception failure) when (SharedCluster.IsFailure(failure))
         {

@@ -9,12 +9,11 @@ internal sealed class SharedCluster(string endpoint, string folder)
 {
     public const string Careless = "careless", Neighbour = "neighbour", Password = "password";
 
-    /// <summary>A request that takes longer has failed.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     public static string PrefixOf(string user) => $"/{user}/";
 
-    public EtcdClientOptions OptionsOf(string user) => new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = Patience }
+    public EtcdClientOptions OptionsOf(string user) => new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = s_timeout }
         .WithTls(Path.Combine(folder, "ca.pem"), Path.Combine(folder, $"{user}.pem"), Path.Combine(folder, $"{user}.key"));
 
     public async Task EnableAuthAsync()
@@ -22,7 +21,7 @@ internal sealed class SharedCluster(string endpoint, string folder)
         using var root = new EtcdClient(OptionsOf("root"));
         foreach (string user in (string[])[Careless, Neighbour, "root"])
         {
-            await root.Auth.UserAddAsync(user, Password);
+            await root.Auth.UserAddAsync(user, user == Careless ? Password : null);
             await root.Auth.RoleAddAsync(user);
             await root.Auth.UserGrantRoleAsync(user, user);
             if (user != "root")

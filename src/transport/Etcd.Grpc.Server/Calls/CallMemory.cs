@@ -38,8 +38,8 @@ public sealed class CallMemory(Call call)
     /// <exception cref="EtcdException">Too many wait, or the client stalled while others did.</exception>
     public async ValueTask<T> ReceiveAsync<T>(long bytes, int copies, Http2Stream? stream, Func<CancellationToken, ValueTask<T>> read)
     {
-        // A body is read before its caller is known, so the certificate of its connection stands for the user.
-        WorkReservation work = WorkOf(call.Caller?.Name ?? (call.Connection.CertificateNamesUser ? call.Connection.CommonName : null));
+        // A body is read before its caller is known, so it takes the turn of its connection's user.
+        WorkReservation work = WorkOf(call.Caller?.Name ?? call.Connection.Sessions.Account?.User);
         ValueTask<bool> waiting = work.TryGrowForBodyAsync(bytes * copies, call.CancellationToken);
         stream = waiting.IsCompleted ? null : stream;
         stream?.SetParked(true);

@@ -30,7 +30,8 @@ internal static class NeighboursCommand
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"the careless application exited with {process.ExitCode}");
 
-        string failed = string.Join(", ", neighbour.Failures.CountBy(static kind => kind).Select(static kind => $"{kind.Value} {kind.Key}"));
+        string failed =
+            string.Join(", ", neighbour.Failures.CountBy(static kind => kind).Select(static kind => $"{kind.Value} {kind.Key}"));
         string goal = failed != "" ? "missed: failures"
             : (await outcome).StartsWith("0 /", StringComparison.Ordinal) ? "void: no round was served"
             : beside > MostSlowdown * quiet ? "missed: p99" : "met";

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;

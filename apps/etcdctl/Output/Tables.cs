@@ -1,5 +1,4 @@
 using System.Globalization;
-using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Protocol.Rpc;
 

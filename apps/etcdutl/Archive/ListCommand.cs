@@ -3,7 +3,6 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Restoring;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Etcd.Bolt;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Restoring.Offline;

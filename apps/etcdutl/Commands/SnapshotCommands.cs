@@ -1,7 +1,6 @@
 using Etcd.Archive.Recovery;
 using Etcd.Bolt;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;

@@ -1,6 +1,5 @@
 using Etcd.Archive;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;

@@ -1,7 +1,6 @@
 using Etcd.App.Commands.Check;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Doctor.Moving;
 using Etcd.Foundation;
 using Etcd.Hosting.Restarting;

@@ -1,4 +1,3 @@
-using Etcd.Cli.Text;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;

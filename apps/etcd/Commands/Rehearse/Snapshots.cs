@@ -1,6 +1,5 @@
 using Etcd.Bolt;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Encryption;
 using Etcd.Foundation;

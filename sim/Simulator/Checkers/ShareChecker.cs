@@ -16,7 +16,10 @@ namespace Etcd.Simulation.Checkers;
 /// <summary>The sizes in the index follow the model, and nobody who is under their share is rejected.</summary>
 internal sealed class ShareChecker(World world)
 {
-    private const string Rejection = "etcdserver: the rest of ";
+    private const string Rejection = ShareUse.RejectionStart;
+
+    /// <summary>The deletion of a key takes at most so much more than its record.</summary>
+    private const int DeletionBytes = 40;
 
     private long _largestCost = RequestCost.LeaseGrant;
 
@@ -36,8 +39,8 @@ internal sealed class ShareChecker(World world)
     public void Sent(IMessage request) => _largestCost = Math.Max(
         _largestCost, request.CalculateSize() + (RequestCost.PutOverhead * (request is TxnRequest txn ? CountPuts(txn) : 2)));
 
-    /// <summary>A share is never less than half of what the others leave. So a rejected user, with all that it has ever written and
-    /// all that can be in flight, must hold more than is free.</summary>
+    /// <summary>A share is never less than half of what the others leave. So a rejected user, with all that it has ever written, the
+    /// deletion of that, and all that can be in flight, must exceed that half.</summary>
     /// <param name="applied">The member's index when the call reached it.</param>
     /// <param name="openCalls">Those of the member, when this one ended.</param>
     public void CheckRejection(SimMember machine, int applied, Login who, EtcdError error, int openCalls)
@@ -49,10 +52,11 @@ internal sealed class ShareChecker(World world)
             return;
         Permission[] ranges = [.. states.SelectMany(access => access.PermissionsOf(who.User))];
         long written = world.States.Model.DistinctBy(static state => state.Revision).SelectMany(static state => state.Events)
-            .Select(static change => change.Kv).Where(pair => ranges.Any(range => Covers(range, pair))).Sum(static pair => (long)pair.CalculateSize());
+            .Select(static change => change.Kv).Where(pair => ranges.Any(range => Covers(range, pair)))
+            .Sum(static pair => (long)pair.CalculateSize() + DeletionBytes);
         long inFlight = _largestCost * (1 + (openCalls * world.Members.Count));
         long free = machine.Running!.RoomOf(Resource.Database).Free;
-        if (written + (2 * inFlight) <= free)
+        if ((3 * written) + (2 * inFlight) <= free)
             world.Findings.Add("share without a cause", $"{who} has written {written} bytes, {free} are free, and {machine.Name} says: {error.Message}");
     }
 

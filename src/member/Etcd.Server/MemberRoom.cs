@@ -14,9 +14,6 @@ internal sealed class MemberRoom(StoreRooms rooms, DataMemory data, MemoryAccoun
     /// <summary>A write is in the log and in the database.</summary>
     private const int CopiesOnDisk = 2;
 
-    /// <summary>A commit rewrites the neighbours of what it changes. One part in so many of the quota is left for that.</summary>
-    private const int RewrittenPart = 50;
-
     private volatile DiskSample _disk = new(long.MaxValue, 0);
 
     public void LookAtDisk() => _disk = new DiskSample(reserve.FreeBytes ?? long.MaxValue, rooms.Mvcc.Counts.PutBytes);
@@ -24,7 +21,7 @@ internal sealed class MemberRoom(StoreRooms rooms, DataMemory data, MemoryAccoun
     public Room Of(Resource resource) => resource switch
     {
         Resource.Database => new Room(
-            rooms.Backend.QuotaBytes - rooms.Backend.NeededBytes, rooms.Backend.PendingBytes + (rooms.Backend.QuotaBytes / RewrittenPart)),
+            rooms.Backend.QuotaBytes - rooms.Backend.NeededBytes, rooms.Backend.PendingBytes + (rooms.Backend.QuotaBytes / Room.SpareParts)),
         Resource.Disk => OfDisk(_disk),
         _ => memory.RoomForState(data.Bytes),
     };

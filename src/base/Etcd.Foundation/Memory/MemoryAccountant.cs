@@ -96,20 +96,22 @@ public sealed class MemoryAccountant
     /// <summary>Whether the use may hold so much, within that part of its limit. Below its floor, it need not look at the others.</summary>
     public bool Fits(MemoryUse use, long bytes, int eighths = 8) => bytes <= FloorOf(use) / 8 * eighths || bytes <= LimitOf(use) / 8 * eighths;
 
-    /// <summary>What is left for more sessions of a kind. Its margin is the part that streams and watches cannot have.</summary>
+    /// <summary>What is left for the sessions of users who have shares. The margin is all beyond five eighths of the limit, so that a
+    /// second careless user still leaves room for the streams of root.</summary>
     public Room RoomFor(SessionKind kind)
     {
-        long eighth = LimitOf(MemoryUse.Sessions) / 8;
-        return new Room((eighth * (int)kind) - BytesOf(MemoryUse.Sessions), eighth * (kind - SessionKind.Bulk));
+        const int SharedEighths = 5;
+        (long eighth, int eighths) = (LimitOf(MemoryUse.Sessions) / 8, Math.Max((int)kind, (int)SessionKind.Connection));
+        return new Room((eighth * eighths) - BytesOf(MemoryUse.Sessions), eighth * (eighths - SharedEighths));
     }
 
-    /// <summary>What is left for a state of this size. Its margin is the part that it can only take from streams and watches.</summary>
+    /// <summary>What is left for a state of this size. Its margin includes what it can only take from streams and watches.</summary>
     public Room RoomForState(long bytes)
     {
         long limit = LimitOf(MemoryUse.State), sessions = BytesOf(MemoryUse.Sessions) * 8 / (int)SessionKind.Bulk;
         long besideSessions = (GivenParts * _partBytes) - Math.Max(sessions, FloorOf(MemoryUse.Sessions))
             - FloorOf(MemoryUse.State) - FloorOf(MemoryUse.Log) - FloorOf(MemoryUse.Work) - FloorOf(MemoryUse.Backlog);
-        return new Room(limit - bytes, Math.Max(limit - besideSessions, 0));
+        return new Room(limit - bytes, Math.Max(limit - besideSessions, 0) + (limit / Room.SpareParts));
     }
 
     public bool IsOverLimit(MemoryUse use) => !Fits(use, BytesOf(use));

@@ -8,6 +8,9 @@ public readonly record struct Room(long Free, long Margin = 0)
     /// <summary>How many tenths of what the others leave a user may hold.</summary>
     public const int Tenths = 9;
 
+    /// <summary>One part in so many of a resource is margin, so that a second careless user does not take nearly all the rest.</summary>
+    public const int SpareParts = 20;
+
     /// <summary>More than any resource has, and little enough to add to.</summary>
     private const long Endless = 1L << 56;
 

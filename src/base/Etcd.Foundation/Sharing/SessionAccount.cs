@@ -10,6 +10,7 @@ public sealed class SessionAccount(string user, MemoryAccountant memory, Func<bo
     /// <summary>Streams and watches stop earlier, so that their user can still connect and read.</summary>
     private const int BulkTenths = Room.Tenths - 1;
 
+    private readonly CalmShare _calmForBulk = new(), _calmForOthers = new();
     private long _bytes, _connections;
 
     public string User => user;
@@ -23,10 +24,20 @@ public sealed class SessionAccount(string user, MemoryAccountant memory, Func<bo
         Interlocked.Add(ref _connections, connections);
     }
 
+    /// <summary>The step of the accountant's limit that applies. A share leaves room for connections already, so the streams and watches
+    /// of a user who has one may go as far as those.</summary>
+    public SessionKind StepFor(SessionKind kind, long bytes) =>
+        kind == SessionKind.Bulk && !memory.Fits(MemoryUse.Sessions, memory.BytesOf(MemoryUse.Sessions) + bytes, (int)kind) && hasNeighbours()
+            ? SessionKind.Connection
+            : kind;
+
     public ShareUse UseOfMemory(SessionKind kind)
     {
-        long held = Volatile.Read(ref _bytes);
-        return new(user, Resource.Sessions, held, memory.RoomFor(kind).ShareOf(held, kind == SessionKind.Bulk ? BulkTenths : Room.Tenths));
+        (long held, Room room) = (Volatile.Read(ref _bytes), memory.RoomFor(kind));
+        (CalmShare calm, int tenths) = kind == SessionKind.Bulk ? (_calmForBulk, BulkTenths) : (_calmForOthers, Room.Tenths);
+        // Short calls end by themselves, so they leave nothing to remember.
+        long share = room.ShareOf(held, tenths);
+        return new(user, Resource.Sessions, held, kind == SessionKind.Call ? Math.Max(share, calm.Recall(held, room)) : calm.Raise(held, share, room));
     }
 
     public ShareUse UseOfConnections(Room descriptors)

@@ -21,6 +21,8 @@ public enum Resource
 /// <summary>How much of a resource a user holds, and may hold.</summary>
 public readonly record struct ShareUse(string User, Resource Resource, long Held, long Share)
 {
+    public const string RejectionStart = "etcdserver: the rest of ";
+
     public double Ratio => Held / Math.Max(Share, 1.0);
 
     public string ResourceName => Resource switch
@@ -43,7 +45,7 @@ public readonly record struct ShareUse(string User, Resource Resource, long Held
     };
 
     /// <summary>The message of a request that would exceed the share.</summary>
-    public string Rejection => $"etcdserver: the rest of {ResourceName} is kept for other users: {Figures}; {Fix}";
+    public string Rejection => $"{RejectionStart}{ResourceName} is kept for other users: {Figures}; {Fix}";
 
     private string Format(long amount) =>
         Resource == Resource.Connections ? amount.ToString(CultureInfo.InvariantCulture) : ByteCount.Format((ulong)Math.Max(amount, 0));

@@ -96,10 +96,30 @@ public sealed class JsonGateway
             await RefuseAsync(context, new GrpcStatus(StatusCode.NotFound, "Not Found"));
         else if (!HttpMethods.IsPost(context.Request.Method))
             await RefuseAsync(context, new GrpcStatus(StatusCode.Unimplemented, "Method Not Allowed"));
+        else if (route.Method.RenewsLeases && context.Features.Get<HttpCall>() is { } renewing)
+            await RenewAsync(context, renewing, route, acceptsCertificate);
         else if (route.Method.IsStreaming && context.Features.Get<HttpCall>() is { } outer && !outer.Memory.TryPark(StreamBytes))
             await RefuseAsync(context, outer.WhyNoSession(EtcdError.TooManyCalls));
         else
             await CallAsync(context, route, acceptsCertificate);
+    }
+
+    private async Task RenewAsync(HttpContext context, HttpCall outer, GatewayRoute route, bool acceptsCertificate)
+    {
+        if (!outer.Connection.TryBeginRenewals(StreamBytes))
+        {
+            await RefuseAsync(context, outer.WhyNoSession(EtcdError.TooManyCalls));
+            return;
+        }
+        try
+        {
+            outer.Memory.TryPark(0);
+            await CallAsync(context, route, acceptsCertificate);
+        }
+        finally
+        {
+            outer.Connection.EndRenewals(StreamBytes);
+        }
     }
 
     private async Task CallAsync(HttpContext context, GatewayRoute route, bool acceptsCertificate)

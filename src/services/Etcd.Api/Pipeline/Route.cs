@@ -51,6 +51,9 @@ internal sealed class Rpc(string service, string name, GrpcHandler handler, Meth
     /// <inheritdoc cref="ServerMethod.EndsByItself"/>
     public bool EndsByItself { get; init; }
 
+    /// <inheritdoc cref="ServerMethod.RenewsLeases"/>
+    public bool RenewsLeases { get; init; }
+
     /// <summary>From when a starting member serves it.</summary>
     public Readiness From { get; init; } = Readiness.Ready;
 
@@ -65,7 +68,12 @@ internal sealed class Rpc(string service, string name, GrpcHandler handler, Meth
 
     /// <summary>The only way from a transport to the handler.</summary>
     public ServerMethod Through(RequestPipeline pipeline) =>
-        new(service, name, kind, call => pipeline.RunAsync(this, call)) { IsQuick = IsQuick, EndsByItself = EndsByItself };
+        new(service, name, kind, call => pipeline.RunAsync(this, call))
+        {
+            IsQuick = IsQuick,
+            EndsByItself = EndsByItself,
+            RenewsLeases = RenewsLeases,
+        };
 
     internal override ValueTask<GrpcStatus> RunAsync(Call call) => handler((ServerCall)call);
 }

@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Api.Sharing;
 using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -33,7 +34,7 @@ internal static class RecipeErrors
         {
             return await run();
         }
-        catch (EtcdException rejection)
+        catch (EtcdException rejection) when (!Rejections.IsOwn(rejection.Error))
         {
             throw new RpcException(new GrpcStatus(StatusCode.Unknown, rejection.Error.Message), rejection);
         }

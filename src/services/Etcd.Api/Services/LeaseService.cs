@@ -32,6 +32,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
             Right = Rights.PerMessage,
             Cost = Costs.Small,
             Verb = Verbs.LeaseKeepAlive,
+            RenewsLeases = true,
         },
         new(Service, "LeaseTimeToLive", call => TimeToLiveAsync(call, isRepeated: false))
         {

@@ -61,7 +61,7 @@ public sealed class PrefixQuotas
             if (hasTooManyKeys || use.Held.Bytes + rule.InFlight.Bytes + bytes > rule.Quota.Bytes)
             {
                 _rejections.Count(Rejections.Quota);
-                return new EtcdError(StatusCode.ResourceExhausted, $"etcdserver: the write would exceed a quota: {use.Describe(hasTooManyKeys)}; "
+                return new EtcdError(StatusCode.ResourceExhausted, $"{Rejections.OverQuota}: {use.Describe(hasTooManyKeys)}; "
                     + (hasTooManyKeys ? "delete keys" : "delete keys, and have the history compacted"));
             }
             (claims ??= []).Add(new Claim(rule.InFlight, bytes, keys));

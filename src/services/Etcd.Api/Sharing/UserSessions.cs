@@ -22,7 +22,8 @@ public sealed class UserSessions
     /// <summary>Null if the member's connections take no file descriptors.</summary>
     public DescriptorBudget? Descriptors { get; set; }
 
-    private Room DescriptorRoom => new(Descriptors?.FreeConnections(ConnectionLimit.ReservedFromClients) ?? long.MaxValue);
+    private Room DescriptorRoom =>
+        new(Descriptors?.FreeConnections(ConnectionLimit.ReservedFromClients) ?? long.MaxValue, Margin: ConnectionLimit.ReservedFromClients);
 
     /// <summary>Counts a new connection for the user in its certificate, because a leaked one may never make a call.</summary>
     public void Connected(ClientConnection connection)

@@ -19,9 +19,12 @@ internal sealed class UserShares(IMember member, Rejections rejections)
     /// <summary>The memory that the deletion of a key takes until it is compacted.</summary>
     private const int DeletionBytes = 20;
 
+    /// <summary>How full the pages of the database are, at least, when records are appended.</summary>
+    private const double PageFill = 0.8;
+
     private static readonly Resource[] s_resources = [Resource.Database, Resource.Disk, Resource.State];
 
-    private readonly ConditionalWeakTable<Author, InFlight> _inFlight = [];
+    private readonly ConditionalWeakTable<Author, UserState> _users = [];
 
     /// <summary>Judges a write or a new lease.</summary>
     /// <param name="kind">Null for a lease.</param>
@@ -32,7 +35,7 @@ internal sealed class UserShares(IMember member, Rejections rejections)
         claim = null;
         if (member.Holdings is not { } holdings || !holdings.HasNeighbours(user, countsReaders: false))
             return null;
-        InFlight inFlight = _inFlight.GetOrCreateValue(holdings.AuthorOf(user));
+        InFlight inFlight = StateOf(user).InFlight;
         // The other members may have admitted as much.
         int members = member.Cluster.Current.Members.Count;
         (long comingBytes, long comingMemory) = (costBytes + (members * inFlight.Bytes), members * inFlight.Keys * ItemBytes);
@@ -71,13 +74,23 @@ internal sealed class UserShares(IMember member, Rejections rejections)
         static bool IsAbove(Room room, long used) => room.Free - room.Margin > 2 * used;
     }
 
-    /// <summary>The margin includes the deletion of all the user's keys, which is never rejected and takes room too.</summary>
+    /// <summary>The share must also hold the deletion of all the user's keys, which takes room until it is compacted.</summary>
     private ShareUse Measure(string user, Resource resource, in KeySizes keys)
     {
         Room room = member.RoomOf(resource);
         (long held, long deletion) = resource == Resource.State
             ? (Math.Min(keys.MemoryBytes, member.StateBytes), keys.Keys * DeletionBytes)
-            : (keys.Bytes, Math.Min(keys.MemoryBytes, keys.LiveBytes + (keys.Keys * DeletionBytes)));
-        return new ShareUse(user, resource, held, (room with { Margin = room.Margin + deletion }).ShareOf(held));
+            : (keys.Bytes, (long)(Math.Min(keys.MemoryBytes, keys.LiveBytes + (2 * keys.Keys * DeletionBytes)) / PageFill));
+        long share = StateOf(user).Calm[(int)resource].Raise(held + deletion, room.ShareOf(held), room);
+        return new ShareUse(user, resource, held, Math.Max(share - deletion, 0));
+    }
+
+    private UserState StateOf(string user) => _users.GetOrAdd(member.Holdings!.AuthorOf(user), static _ => new UserState());
+
+    private sealed class UserState
+    {
+        public InFlight InFlight { get; } = new();
+
+        public CalmShare[] Calm { get; } = [.. s_resources.Select(static _ => new CalmShare())];
     }
 }

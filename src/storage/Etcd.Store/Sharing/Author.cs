@@ -8,6 +8,9 @@ public sealed class Author
 {
     private long _bytes, _memoryBytes, _leases;
 
+    /// <summary>It has been seen to write into the narrower range of another user.</summary>
+    internal bool IsGuest { get; set; }
+
     internal bool HasWritten => Volatile.Read(ref _bytes) > 0;
 
     public long Leases => Volatile.Read(ref _leases);

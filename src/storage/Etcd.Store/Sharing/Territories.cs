@@ -43,14 +43,8 @@ internal sealed class Territories
 
     public bool HasReaderBesides(string user) => _readers.Count > (_readers.Contains(user) ? 1 : 0);
 
-    /// <summary>The territory of a key that the user may write; null if it may not.</summary>
-    public Territory? Find(string user, byte[] key)
-    {
-        Territory? found = null;
-        for (IReadOnlyList<Territory> level = Of(user); level.FirstOrDefault(one => one.Contains(key)) is { } inner; level = inner.Inner)
-            found = inner;
-        return found;
-    }
+    /// <summary>Whether the user may write the key, and it belongs to a narrower range of another user.</summary>
+    public bool IsGuestAt(string user, byte[] key) => Of(user).Any(own => own.Inner.Any(inner => inner.Contains(key)));
 
     private static Territory Place(Stack<Territory> around, byte[] key, byte[] rangeEnd)
     {
@@ -62,7 +56,10 @@ internal sealed class Territories
             added.HasOtherWriters |= overlaps;
             int order = CompareEnds(rangeEnd, outer.RangeEnd);
             if (order == 0 && outer.Key.AsSpan().SequenceEqual(key))
+            {
+                outer.HasSeveralOwners = true;
                 return outer;
+            }
             if (overlaps && order <= 0)
             {
                 outer.Inner.Add(added);
@@ -90,12 +87,16 @@ internal sealed class Territory(byte[] key, byte[] rangeEnd)
     /// <summary>Several users may write some of its keys.</summary>
     public bool HasOtherWriters { get; set; }
 
+    /// <summary>It is exactly the range of several users.</summary>
+    public bool HasSeveralOwners { get; set; }
+
     /// <summary>The territories directly inside it.</summary>
     public List<Territory> Inner { get; } = [];
 
     public bool Contains(ReadOnlySpan<byte> other) => new KeyRange(key, rangeEnd).Contains(other);
 
+    public KeySizes WholeSizeIn(MvccStore store) => store.SizeOf(key, rangeEnd);
+
     /// <summary>What its keys take, without those of the territories inside it.</summary>
-    public KeySizes SizeIn(MvccStore store) =>
-        Inner.Aggregate(store.SizeOf(key, rangeEnd), (rest, inner) => rest - store.SizeOf(inner.Key, inner.RangeEnd));
+    public KeySizes SizeIn(MvccStore store) => Inner.Aggregate(WholeSizeIn(store), (rest, inner) => rest - inner.WholeSizeIn(store));
 }

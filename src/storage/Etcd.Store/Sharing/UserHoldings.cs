@@ -37,14 +37,18 @@ public sealed class UserHoldings
     }
 
     /// <summary>What the user holds. Its leases are part of the memory.</summary>
-    /// <param name="written">Keys that it is about to write. Those in a narrower range of another user make that range count too.</param>
+    /// <param name="written">Keys that it is about to write. Once one is in a narrower range of another user, all such ranges count.</param>
     public KeySizes Of(string user, params IEnumerable<byte[]> written)
     {
         Territories territories = Current;
-        (KeySizes held, bool hasOtherWriters) = (default, false);
-        foreach (Territory territory in territories.Of(user).Union(written.Select(key => territories.Find(user, key)).OfType<Territory>()))
-            (held, hasOtherWriters) = (held + territory.SizeIn(_store), hasOtherWriters || territory.HasOtherWriters);
         Author author = _authors.GetValueOrDefault(user) ?? new Author();
+        author.IsGuest = author.IsGuest || written.Any(key => territories.IsGuestAt(user, key));
+        (KeySizes held, bool hasOtherWriters) = (default, false);
+        foreach (Territory territory in territories.Of(user))
+        {
+            held += author.IsGuest ? territory.WholeSizeIn(_store) : territory.SizeIn(_store);
+            hasOtherWriters |= territory.HasOtherWriters;
+        }
         held = hasOtherWriters ? author.PartOf(held) : held;
         return held with { MemoryBytes = held.MemoryBytes + (author.Leases * Lessor.LeaseBytes) };
     }
@@ -64,13 +68,14 @@ public sealed class UserHoldings
             if (!_auth.Current.Users.ContainsKey(user))
                 _authors.TryRemove(user, out _);
             else if (own.Any(static territory => territory.HasOtherWriters))
-                author.LowerTo(() => own.Aggregate(default(KeySizes), (sum, one) => sum + _store.SizeOf(one.Key, one.RangeEnd)));
+                author.LowerTo(() => own.Aggregate(default(KeySizes), (sum, one) => sum + one.WholeSizeIn(_store)));
         }
     }
 
     public Author AuthorOf(string user) => _authors.GetOrAdd(user, static _ => new Author());
 
-    /// <summary>After a database was opened: each user may have written all that is in its territories.</summary>
+    /// <summary>After a database was opened: a territory counts for its user. If it has several, it counts for none, because the others
+    /// must not be rejected for the keys of one.</summary>
     internal void Load()
     {
         ConcurrentDictionary<string, Author> authors = new(StringComparer.Ordinal);
@@ -78,7 +83,7 @@ public sealed class UserHoldings
         foreach (string user in territories.Writers)
         {
             Author author = authors[user] = new Author();
-            foreach (Territory territory in territories.Of(user))
+            foreach (Territory territory in territories.Of(user).Where(static territory => !territory.HasSeveralOwners))
                 author.Add(territory.SizeIn(_store));
         }
         _authors = authors;

@@ -43,11 +43,12 @@ internal sealed class WatchBudget(MvccOptions options)
 
     public bool TryAddWatch(byte[] key, byte[]? end, in WatchCreate request)
     {
+        long bytes = BytesOf(key, end);
         if (request.IsReserved)
-            options.Memory.Charge(MemoryUse.Sessions, BytesOf(key, end));
-        else if (!options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end)))
+            options.Memory.Charge(MemoryUse.Sessions, bytes);
+        else if (!options.Memory.TryChargeSession(request.Account?.StepFor(SessionKind.Bulk, bytes) ?? SessionKind.Bulk, bytes))
             return false;
-        request.Account?.Add(BytesOf(key, end));
+        request.Account?.Add(bytes);
         return true;
     }
 

@@ -81,7 +81,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Counts the call among the sessions until its end.</summary>
     /// <returns>False if there is no memory for it.</returns>
     public bool TryCount() => _isCounted =
-        Method.IsStreaming ? Connection.Sessions.TryCharge(SessionKind.Bulk, OwnBytes) : Connection.TryBeginCall(OwnBytes);
+        !Method.IsStreaming ? Connection.TryBeginCall(OwnBytes)
+        : Method.RenewsLeases ? Connection.TryBeginRenewals(OwnBytes)
+        : Connection.Sessions.TryCharge(SessionKind.Bulk, OwnBytes);
 
     /// <summary>Counts a message for which no work memory is reserved.</summary>
     /// <returns>False if there is no memory for it.</returns>
@@ -278,7 +280,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 
     private void EndCount()
     {
-        if (_isCounted && Method.IsStreaming)
+        if (_isCounted && Method.RenewsLeases)
+            Connection.EndRenewals(OwnBytes);
+        else if (_isCounted && Method.IsStreaming)
             Connection.Sessions.Charge(-OwnBytes);
         else if (_isCounted)
             Connection.EndCall(OwnBytes);

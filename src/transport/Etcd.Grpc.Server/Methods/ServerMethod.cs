@@ -34,6 +34,9 @@ public sealed record ServerMethod(string Service, string Name, MethodKind Kind, 
     /// <summary>A stream that ends when its response is sent, unlike a watch. A server that stops lets it finish.</summary>
     public bool EndsByItself { get; init; }
 
+    /// <summary>A stream that renews leases, of which each connection may always have one.</summary>
+    public bool RenewsLeases { get; init; }
+
     /// <summary>Whether either side may send more than one message, so that a call may live long.</summary>
     public bool IsStreaming => Kind != MethodKind.Unary;
 

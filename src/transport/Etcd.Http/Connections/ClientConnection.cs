@@ -18,7 +18,7 @@ public sealed class ClientConnection
     private static readonly MemoryAccountant s_unlimited = new();
 
     private string? _commonName;
-    private int _calls;
+    private int _calls, _renewals;
 
     /// <summary>The client's address; null for a unix socket or a call from inside the process.</summary>
     public EndPoint? RemoteEndPoint { get; init; }
@@ -80,6 +80,29 @@ public sealed class ClientConnection
             return false;
         }
         return true;
+    }
+
+    /// <summary>Counts a stream that renews leases until <see cref="EndRenewals"/>. A connection may always have one, because its client
+    /// would lose its locks otherwise.</summary>
+    /// <returns>False if there is no memory for it.</returns>
+    public bool TryBeginRenewals(long bytes)
+    {
+        if (Interlocked.Increment(ref _renewals) == 1)
+        {
+            Sessions.Charge(bytes);
+        }
+        else if (!Sessions.TryCharge(SessionKind.Bulk, bytes))
+        {
+            Interlocked.Decrement(ref _renewals);
+            return false;
+        }
+        return true;
+    }
+
+    public void EndRenewals(long bytes)
+    {
+        Interlocked.Decrement(ref _renewals);
+        Sessions.Charge(-bytes);
     }
 
     public void EndCall(long bytes)

@@ -40,6 +40,7 @@ public sealed class ConnectionSessions(MemoryAccountant accountant, long ownByte
             Rejection = isOptional ? null : account.Reject(use, bytes)?.Rejection;
             return false;
         }
+        kind = _account?.StepFor(kind, bytes) ?? kind;
         if (!(isOptional ? accountant.TryChargeOptional(kind, bytes) : accountant.TryChargeSession(kind, bytes)))
         {
             Rejection = null;

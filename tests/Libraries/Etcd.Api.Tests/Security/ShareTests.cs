@@ -61,6 +61,49 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public async Task Delete_AllTheSmallKeysOfAFullShare_RaisesNoAlarm()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
+        Token hog = await AddWriterAsync(server, "hog", "hog/");
+        await RepeatAsync(n => server.Client.StatusAsync(
+            TxnPath, Txn([.. Enumerable.Range(100 * n, 100).Select(static key => Op(Put($"hog/{key:D100}", "")))]), hog));
+
+        var all = new DeleteRangeRequest { Key = Bytes("hog/"), RangeEnd = Bytes("hog0") };
+        Assert.Equal(GrpcStatus.Ok, await server.Client.StatusAsync(DeletePath, all, hog));
+        server.Server.Member.Backend.Hash(); // This commits.
+
+        Assert.Equal(GrpcStatus.Ok, await server.Client.StatusAsync(PutPath, Put("app/a"), server.Ann));
+    }
+
+    [Fact]
+    public async Task Put_IntoTheRangesOfOthers_GivesNoFurtherShare()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
+        Token hog = await AddWriterAsync(server, "hog", "hog/");
+        await Task.WhenAll(AddWriterAsync(server, "x", "hog/x/"), AddWriterAsync(server, "y", "hog/y/"));
+        await RepeatAsync(n => server.Client.StatusAsync(PutPath, Put($"hog/x/{n}", s_value), hog));
+        server.Server.Member.Backend.Hash(); // This commits.
+        await RepeatAsync(n => server.Client.StatusAsync(PutPath, Put($"hog/x/more/{n}", s_value), hog));
+
+        foreach (string key in new[] { "hog/y/k", "hog/k" })
+            Assert.Contains("user hog", (await server.Client.StatusAsync(PutPath, Put(key, new string('v', 200_000)), hog)).Message);
+    }
+
+    [Fact]
+    public async Task Put_ASmallerUserRunsAway_TheLargerSteadyOneGoesOn()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
+        (Token hog, Token steady) = (await AddWriterAsync(server, "hog", "hog/"), await AddWriterAsync(server, "steady", "steady/"));
+        for (int n = 0; n < 95; n++)
+            Assert.Equal(GrpcStatus.Ok, await server.Client.StatusAsync(PutPath, Put($"steady/{n}", s_value), steady));
+
+        await RepeatAsync(n => server.Client.StatusAsync(PutPath, Put($"hog/{n}", s_value), hog));
+
+        Assert.Equal(GrpcStatus.Ok, await server.Client.StatusAsync(PutPath, Put("steady/more", s_value), steady));
+        Assert.StartsWith("user hog holds", Assert.Single(ProblemsOf(server)).Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Put_TheOnlyApplication_MayFillTheDatabase()
     {
         await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
@@ -137,6 +180,10 @@ public sealed class ShareTests
         Assert.Contains("connections and watches is kept for other users: user hog", rejection.Message, StringComparison.Ordinal);
         Assert.Equal(GrpcStatus.Ok, await ConnectAsync(server.Ann, "app/a"));
         Assert.Equal(GrpcStatus.Ok, await new ApiClient(leaked[0]).StatusAsync(RangePath, Get("hog/k"), hog));
+        IStreamCall<IMessage, LeaseKeepAliveResponse> renewals =
+            await new ApiClient(leaked[0]).OpenAsync<LeaseKeepAliveResponse>("/etcdserverpb.Lease/LeaseKeepAlive", hog);
+        await renewals.WriteAsync(new LeaseKeepAliveRequest { ID = 7 }, CancellationToken.None);
+        Assert.Equal(7, (await renewals.ReadAsync(CancellationToken.None))!.ID);
         leaked.ForEach(static channel => channel.Dispose());
         await Wait.UntilAsync(() => ProblemsOf(server).Count == 0, "the closed connections count no more");
     }

@@ -22,7 +22,11 @@ internal static class NeighboursCommand
         // The careless application has a process of its own, so that the neighbour does not wait for its threads and collections.
         string[] arguments = ["careless", endpoint, folder, $"{seconds}", mistake];
         using Process process =
-            Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments) { UseShellExecute = false, RedirectStandardOutput = true })!;
+            Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments)
+            {
+                UseShellExecute = false,
+                RedirectStandardOutput = true,
+            })!;
         await process.StandardOutput.ReadLineAsync();
         Task<string> outcome = process.StandardOutput.ReadToEndAsync();
         double beside = await neighbour.RunUntilAsync(outcome);

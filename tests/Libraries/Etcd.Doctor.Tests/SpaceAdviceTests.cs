@@ -45,6 +45,19 @@ public sealed class SpaceAdviceTests
     }
 
     [Fact]
+    public void Quota_TwoUsersAreNearTheirShares_AdvisesNoDeletion()
+    {
+        const string Shares = """
+            etcd_server_share_ratio{holder="billing",resource="database"} 0.99
+            etcd_server_share_ratio{holder="web",resource="database"} 0.92
+            """;
+
+        Finding finding = Diagnose(Shares, Sizes(1800, 0), Row("/web/", 1, 1100, 0), Row("/billing/", 1, 700, 0));
+
+        Assert.DoesNotContain(" del ", finding.Fix, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Quota_KeysDoNotExplainIt_BlamesNoPrefix() =>
         Assert.EndsWith("writes are refused", Diagnose(Sizes(20, 0), Row("/app/", 1, 20, 0)).Message, StringComparison.Ordinal);
 
@@ -54,13 +67,15 @@ public sealed class SpaceAdviceTests
     private static UsageRow Row(string name, uint depth, long live, long history) =>
         new() { Name = ByteString.CopyFrom(name, Encoding.Latin1), Depth = depth, Sizes = Sizes(live, history) };
 
-    private static Finding Diagnose(Sizes total, params UsageRow[] rows)
+    private static Finding Diagnose(Sizes total, params UsageRow[] rows) => Diagnose(metrics: "", total, rows);
+
+    private static Finding Diagnose(string metrics, Sizes total, params UsageRow[] rows)
     {
-        ClusterFacts facts = Clusters.With(static member => member with
+        ClusterFacts facts = Clusters.With(member => member with
         {
             DatabaseBytes = 1900L << 20,
             DatabaseInUseBytes = 1900L << 20,
-            Metrics = MetricSamples.Parse("etcd_debugging_mvcc_current_revision 500"),
+            Metrics = MetricSamples.Parse("etcd_debugging_mvcc_current_revision 500\n" + metrics),
         });
         ILookup<bool, UsageRow> isPrefix = rows.ToLookup(static row => row.Depth > 0);
         var usage = new UsageResponse { Total = total, Prefixes = { isPrefix[true] }, Keys = { isPrefix[false] } };

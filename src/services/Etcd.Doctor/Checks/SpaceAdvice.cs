@@ -41,9 +41,13 @@ internal sealed record SpaceAdvice(string Cause, string Fix, string Command)
         return new(
             Describe(largest, total),
             $"a compaction alone does not help, because {share}; {Raise}, or delete keys that are not needed and then run this command"
-                + DeletionOf(largest, commands),
+                + (HasSeveralLargeUsers(member) ? ". The largest prefix need not be the one that has grown" : DeletionOf(largest, commands)),
             $"{commands.CompactNow()} && {defragment}");
     }
+
+    /// <summary>Then a steady application may hold more than the one that has run away.</summary>
+    private static bool HasSeveralLargeUsers(MemberFacts member) =>
+        member.Metrics.All("etcd_server_share_ratio").Count(static share => share.Label("resource") == "database" && share.Value > 0.5) > 1;
 
     /// <summary>The longest prefix or key that holds more than half, or else the largest one.</summary>
     private static UsageRow? FindLargest(UsageResponse usage, Func<Sizes, long> bytesOf)

@@ -30,7 +30,8 @@ internal sealed class ShareChecker(World world)
     {
         if (rooms.Mvcc.AppliedRevision != model.Revision || rooms.Backend.Format.Quarantine is not null)
             return;
-        KeySizes actual = rooms.Mvcc.AppliedSizes;
+        // A restore marks its revision with a record of the empty key, which no client sees.
+        KeySizes actual = rooms.Mvcc.Index.View.SizesOf([0], rangeEnd: [], hasEnd: false);
         (long Keys, long Bytes) expected = (model.Keys.Length, model.Keys.Sum(static pair => (long)pair.CalculateSize()));
         if ((actual.Keys, actual.LiveBytes) != expected || actual.HistoryBytes < 0)
             world.Findings.Add("wrong sizes", $"at revision {model.Revision}, {machine.Name} counts {actual}, and the model {expected}");

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { type ApiError, call } from '../../api';
 import { type Bytes, etcdctl, fromBase64, show, size, toBase64 } from '../../bytes';
 import { keysAt } from '../../keyAddress';
@@ -48,23 +48,26 @@ const bytesOf = (sizes: Sizes): number => sizes.live + sizes.history;
 export function Usage({ prefix, changes }: { prefix: Bytes; changes: number }) {
   const [measured, setMeasured] = useState<Measured | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
+  const hasMeasuredRef = useRef(false);
+  const encoded = toBase64(prefix);
   useEffect(() => {
     const ending = new AbortController();
     // The member visits every key with the prefix, so the page waits until the typing or the changes pause.
     const timer = setTimeout(async () => {
       try {
-        const request = { prefix: toBase64(prefix), depth: 1, limit: mostRows, serializable: true };
+        const request = { prefix: encoded, depth: 1, limit: mostRows, serializable: true };
         setMeasured(await call<Measured>('space/usage', request, ending.signal));
         setError(null);
+        hasMeasuredRef.current = true;
       } catch (problem) {
         if (!ending.signal.aborted) setError(problem as ApiError);
       }
-    }, measured ? 1000 : 250);
+    }, hasMeasuredRef.current ? 1000 : 250);
     return () => {
       clearTimeout(timer);
       ending.abort();
     };
-  }, [changes]);
+  }, [changes, encoded]);
   return (
     <section class="usage" aria-label="Sizes">
       {error

@@ -47,7 +47,25 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
             .DefaultIfEmpty(lost.Rights.Newest).Distinct()];
         IEnumerable<Access> withRemovals = promised.Where(_ => lost.Plan.IsManaged).SelectMany(then => lost.Rights.States.Distinct()
             .Where(later => later.Revision > then.Revision).Select(later => WithLaterRemovals(then, later, restored)));
-        return promised.LastOrDefault(access => IsSame(access, restored)) ?? withRemovals.FirstOrDefault(one => IsSame(one, restored));
+        return promised.LastOrDefault(access => IsSame(access, restored))
+            ?? withRemovals.Concat(promised.Select(then => WithNewMembers(then, restored))).FirstOrDefault(one => IsSame(one, restored));
+    }
+
+    /// <summary>The first leader may already have replaced the lines of the lost members in the list of certified keys, each with one
+    /// revision. All other lines stay.</summary>
+    private static Access WithNewMembers(Access then, AuthView restored)
+    {
+        if (!then.Roles.TryGetValue(IssuedList.RoleName, out var before) || !restored.Roles.TryGetValue(IssuedList.RoleName, out var after))
+            return then;
+        string[] changed =
+            [.. before.Except(after.KeyPermission).Concat(after.KeyPermission.Except(before)).Select(static line => line.Key.ToStringUtf8())];
+        return changed.All(static line => line.Split(':')[0] is "v1/member" or "v1/root")
+            ? then with
+            {
+                Revision = then.Revision + (ulong)changed.Length,
+                Roles = then.Roles.SetItem(IssuedList.RoleName, [.. after.KeyPermission]),
+            }
+            : then;
     }
 
     /// <summary>In a managed cluster, what has ended after the restored moment stays ended, and the passwords and the list of

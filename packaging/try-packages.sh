@@ -128,8 +128,12 @@ pasted_lines() {
   paste 'ExecStart=/usr/bin/etcd \\ \n  --log-level=warn'
   check 'a blank after a backslash' 'old program keeps running' install ./etcd.deb
   check 'leaves the member running' world inside etcdctl get hello
+  paste 'ExecStart=/usr/bin/etcd\nGroup=missing'
+  check 'so does a group that is missing' 'cannot set up the group' install ./etcd.deb
+  paste 'ExecStart=/usr/bin/etcd\nWorkingDirectory=/missing'
+  check 'or a working directory' 'old program keeps running' install ./etcd.deb
   paste 'ExecStart=/bin/sh -c /usr/bin/etcd'
-  check 'so does a shell without exec' 'write exec' install ./etcd.deb
+  check 'or a shell without exec' 'write exec' install ./etcd.deb
   paste 'ExecStart=/usr/bin/etcd\nExecStartPre=/bin/mkdir /run/own'
   check 'and a new command' 'own.conf has changed.*ExecStartPre=' install ./etcd.deb
   check 'which would have failed' world inside etcdctl get hello

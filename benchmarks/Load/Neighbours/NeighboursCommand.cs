@@ -47,6 +47,9 @@ internal static class NeighboursCommand
     {
         using var careless = new CarelessApplication(new SharedCluster(endpoint, folder));
         await careless.ConnectAsync();
+        // In real use it runs on another machine, and takes no core from the members or the neighbour.
+        using (var lowering = Process.Start("chrt", ["--idle", "--all-tasks", "--pid", "0", $"{Environment.ProcessId}"]))
+            await lowering.WaitForExitAsync();
         Console.WriteLine("connected");
         Console.WriteLine((await careless.RunAsync(mistake, TimeSpan.FromSeconds(seconds))).ReplaceLineEndings(" "));
     }

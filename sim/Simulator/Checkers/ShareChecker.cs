@@ -21,6 +21,9 @@ internal sealed class ShareChecker(World world)
     /// <summary>The deletion of a key takes at most so much more than its record.</summary>
     private const int DeletionBytes = 40;
 
+    /// <summary>That check reads the whole history of the model.</summary>
+    private const int RevisionsPerHistoryCheck = 40;
+
     private long _largestCost = RequestCost.LeaseGrant;
 
     public static bool IsRejection(EtcdError? error) => error?.Message.StartsWith(Rejection, StringComparison.Ordinal) == true;
@@ -35,6 +38,12 @@ internal sealed class ShareChecker(World world)
         (long Keys, long Bytes) expected = (model.Keys.Length, model.Keys.Sum(static pair => (long)pair.CalculateSize()));
         if ((actual.Keys, actual.LiveBytes) != expected || actual.HistoryBytes < 0)
             world.Findings.Add("wrong sizes", $"at revision {model.Revision}, {machine.Name} counts {actual}, and the model {expected}");
+        bool isDue = model.Revision % RevisionsPerHistoryCheck == 0 && world.Former is null;
+        if (isDue && rooms.Mvcc.CompactedRevision == model.Compacted && !rooms.Mvcc.HasCompactionWork && !rooms.Mvcc.HasIndexWork
+            && BytesOfRecords(model) is var bytes && actual.Bytes != bytes)
+        {
+            world.Findings.Add("wrong sizes", $"at revision {model.Revision}, {machine.Name} counts {actual}; the model has {bytes} bytes");
+        }
     }
 
     public void Sent(IMessage request) => _largestCost = Math.Max(
@@ -46,20 +55,34 @@ internal sealed class ShareChecker(World world)
     /// <param name="openCalls">Those of the member, when this one ended.</param>
     public void CheckRejection(SimMember machine, int applied, Login who, EtcdError error, int openCalls)
     {
+        world.Reached.Add("rejected for a share");
         Access[] states = [.. world.Rights.States.Skip(Math.Min(applied, world.Rights.States.Count - 1))];
         if (!states.Any(access => access.IsOn && !access.HasRole(who.User, Access.Root) && access.Users.Count > 2))
             world.Findings.Add("share without a cause", $"{machine.Name} tells {who}, who has no share: {error.Message}");
         if (world.Former is not null || !error.Message.StartsWith(Rejection + "the database", StringComparison.Ordinal))
             return;
         Permission[] ranges = [.. states.SelectMany(access => access.PermissionsOf(who.User))];
-        long written = world.States.Model.DistinctBy(static state => state.Revision).SelectMany(static state => state.Events)
-            .Select(static change => change.Kv).Where(pair => ranges.Any(range => Covers(range, pair)))
+        long written = Changes().Select(static change => change.Kv).Where(pair => ranges.Any(range => Covers(range, pair)))
             .Sum(static pair => (long)pair.CalculateSize() + DeletionBytes);
         long inFlight = _largestCost * (1 + (openCalls * world.Members.Count));
         long free = machine.Running!.RoomOf(Resource.Database).Free;
         if ((3 * written) + (2 * inFlight) <= free)
             world.Findings.Add("share without a cause", $"{who} has written {written} bytes, {free} are free, and {machine.Name} says: {error.Message}");
     }
+
+    /// <summary>A compaction leaves each key's last record, unless that is a deletion from before its revision.</summary>
+    private long BytesOfRecords(KeySpace model)
+    {
+        Event[] changes = [.. Changes().Where(change => change.Kv.ModRevision <= model.Revision)];
+        IEnumerable<Event> kept = changes.Where(change => change.Kv.ModRevision <= model.Compacted).Reverse()
+            .DistinctBy(static change => change.Kv.Key)
+            .Where(change => change.Type == Event.Types.EventType.Put || change.Kv.ModRevision == model.Compacted);
+        return kept.Concat(changes.Where(change => change.Kv.ModRevision > model.Compacted)).Sum(static change =>
+            (long)(change.Type == Event.Types.EventType.Put ? change.Kv : new KeyValue { Key = change.Kv.Key }).CalculateSize());
+    }
+
+    private IEnumerable<Event> Changes() =>
+        world.States.Model.DistinctBy(static state => state.Revision).SelectMany(static state => state.Events);
 
     private static int CountPuts(TxnRequest txn) =>
         txn.Success.Concat(txn.Failure).Sum(static operation => operation.RequestTxn is { } nested ? CountPuts(nested) : 1);

@@ -150,4 +150,7 @@ internal enum PlantedBug
 
     /// <summary>A simple token stays valid when its user gets another password.</summary>
     TokenSurvivesPasswordChange,
+
+    /// <summary>Once the member begins to count, it rejects every user who has a share.</summary>
+    ShareIsZero,
 }

@@ -19,7 +19,9 @@ public sealed partial record SkippedLine(string Path, string Name, string Messag
     public static bool IsKeyOfMember(string name) => UnitSetting().Match($"{name}=").Groups["member"].Success;
 
     internal static SkippedLine DescribeInUnit(string path, int number, string line) => new(
-        path, Setting().Match(line).Groups["name"].Value is [_, ..] name ? name : "that line", $"systemd skips {path} line {number}",
+        path,
+        Setting().Match(line).Groups["name"].Value switch { "" => "that line", "Environment" => "a variable of it", var name => name },
+        $"systemd skips {path} line {number}",
         "correct or remove it. A line continues only if a backslash is its very last character, only spaces and tabs are blanks, and "
             + "a variable has no blanks around =")
     {

@@ -157,7 +157,7 @@ internal sealed class ServerPorts(
         policies.Client.Registry = certificates;
         ProcessMetrics.Register(_registry);
         FeatureGates.Measure(_registry, options);
-        ComparedSettings.Measure(_registry, options, member.Tokens.Kind);
+        ComparedSettings.Measure(_registry, options, member.Tokens.Kind, _reserved.Limits);
         MemberMetrics.Sample(_registry, member);
         var expiry = new CertificateExpiry(both, _registry, TimeProvider.System) { IsManaged = certificates is not null };
         run.Jobs.Start(run.Lifetime, "certificate expiry", expiry.RunAsync);

@@ -56,6 +56,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(PlantedBug.ResponseKeepsItsPages), "leak")]
     [InlineData(nameof(PlantedBug.StalledLeaderExpiresLeases), "lease: expired at a stalled leader")]
     [InlineData(nameof(PlantedBug.ExpiredCandidateWins), "lock: wrong owner")]
+    [InlineData(nameof(PlantedBug.ShareIsZero), "share without a cause")]
     [InlineData(nameof(PlantedBug.TokenSurvivesPasswordChange), "rights: wrong response")]
     public void Bug_IsFoundByASeedThatPassesWithoutIt(string bug, string check)
     {

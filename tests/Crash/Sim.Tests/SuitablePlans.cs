@@ -13,6 +13,7 @@ internal static class SuitablePlans
         PlantedBug.StaleReadAfterStart => plan.Members == 1,
         PlantedBug.OldFilesGoTooEarly or PlantedBug.DefragmentationWithoutSync => plan.Encrypts,
         PlantedBug.TokenSurvivesPasswordChange => plan is { ChangesUsers: true, SignsTokens: false },
+        PlantedBug.ShareIsZero => plan is { ChangesUsers: true, HasQuotas: true },
         _ when plan.Members == 1 => false,
         PlantedBug.ArchiveIgnoresLostRace => plan.Archives,
         PlantedBug.MembersAreNotCompared => plan.RestoresSnapshots,

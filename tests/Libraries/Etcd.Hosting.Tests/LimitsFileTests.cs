@@ -39,7 +39,8 @@ public sealed class LimitsFileTests : IDisposable
     [Fact]
     public void File_WithQuotas_HasThemBesideTheRates()
     {
-        LimitsFile file = Open("- prefix: /a/\n  quota: 1.5 MiB\n- prefix: /b/\n  quota-keys: 1_000\n  keys-per-second: 5");
+        LimitsFile file = Open(
+            "- prefix: /a/\n  quota: 1.5 MiB\n- prefix: /b/\n  quota-keys: 1_000\n  keys-per-second: 5\n- prefix: /c/\n  quota: none");
 
         Assert.Equal([new PrefixQuota("/a/", 3 << 19, Keys: null), new PrefixQuota("/b/", Bytes: null, 1000)], file.Quotas);
         Assert.Equal([new RateLimit { Prefix = "/b/", KeysPerSecond = 5 }], file.Limits);

@@ -76,10 +76,11 @@ public sealed partial class MonitoringTests : IDisposable
         string used = File.ReadAllText(s_rules) + File.ReadAllText(Path.Combine(Packages.Sources, "monitoring", "grafana.json"));
         IEnumerable<string> missing = Metric().Matches(used).Select(static match => match.Value).Distinct(StringComparer.Ordinal).Where(name => !metrics.Contains($"\n{name}", StringComparison.Ordinal));
         // Only a member with an alarm, with a slow part, with --ca-dir or with TLS has these.
+        // The last needs several users, and ShareTests reads it.
         Assert.Equal(
             [
                 "etcd_debugging_server_alarms", "etcd_expiry_timestamp_seconds", "etcd_health_problem_delay_seconds",
-                "etcd_pki_overdue_clients", "etcd_pki_renewal_failing",
+                "etcd_pki_overdue_clients", "etcd_pki_renewal_failing", "etcd_server_share_ratio",
             ],
             missing.Order(StringComparer.Ordinal));
     }

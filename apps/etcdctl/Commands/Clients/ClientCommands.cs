@@ -4,12 +4,15 @@ using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Pki;
+using Google.Protobuf;
 
 namespace Etcdctl.Commands.Clients;
 
@@ -73,6 +76,19 @@ internal static class ClientCommands
     public static DateTimeOffset Store(ClientFiles files, CertificateResponse response, PublicKey key) => PkiCommands.Guard(
         () => files.Store((response.Certificate, response.Trusted, response.Header.MemberId), key, TimeProvider.System.GetUtcNow()));
 
+    /// <summary>They count for nobody from now on, and leave less room for all other clients.</summary>
+    private static async Task NameKeysLeftAsync(Invocation invocation, EtcdClient client, ByteString prefix)
+    {
+        KeyRange range = KeyRange.Prefix(prefix);
+        var request = new RangeRequest { Key = range.Key, RangeEnd = range.End, CountOnly = true };
+        if ((await client.Kv.RangeAsync(request, invocation.Interrupted)).Count is > 0 and var keys)
+        {
+            invocation.Terminal.Error.WriteLine(TerminalText.Printable(
+                $"Its prefix {GoString.Quote(prefix.Span)} still has {Plural.Of(keys, "key")}. "
+                + ShellLine.Of($"To see the room that they take: etcdctl du {prefix.ToStringUtf8():operand}")));
+        }
+    }
+
     private static async Task RemoveAsync(Invocation invocation)
     {
         string name = invocation.Arguments[0];
@@ -81,9 +97,12 @@ internal static class ClientCommands
         if (RenewCommand.OwnHolder(invocation) is Holder { Generation.Length: > 0 } own && own.Name == name)
             throw new ExitException(ExitCode.Error, "a client cannot remove itself; use root's etcdctl.env on a member");
         bool wasAdministrator = await Departure.IsAdministratorAsync(invocation, client, name);
+        ClientAccount? account = await accounts.FindAsync(name);
         if (!await accounts.RemoveAsync(name))
             throw new ExitException(ExitCode.Error, $"there is no client {GoString.Quote(name)}; see: etcdctl client list");
         invocation.Terminal.Out.Write($"Client {KeyText.Name(name)} removed: its certificates are no longer accepted\n");
+        foreach (ByteString prefix in account?.WrittenPrefixes ?? [])
+            await NameKeysLeftAsync(invocation, client, prefix);
         var confirmation = new Confirmation(invocation, client);
         var departure = new Departure(invocation, client, name, confirmation, invocation.Terminal.Out);
         await departure.RunAsync(wasAdministrator);

@@ -23,7 +23,8 @@ internal static class ComparedSettings
         ["cipher-suites", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname", "standby-learners"];
 
     /// <param name="tokens">Which tokens the member accepts.</param>
-    public static void Measure(MetricRegistry registry, ServerOptions options, string tokens)
+    /// <param name="limits">Null without <c>--limits-file</c>.</param>
+    public static void Measure(MetricRegistry registry, ServerOptions options, string tokens, LimitsFile? limits)
     {
         string[][] rows =
         [
@@ -49,8 +50,14 @@ internal static class ComparedSettings
             .. SharedSettings.FileFlags.Select(flag => new[] { flag, Presence(ValueOf(flag, options)) }),
         ];
         registry.AddSampledInfo(
-            "etcd_server_shared_setting_info", "Settings that must be the same on all members.", ["flag", "value"], () => rows);
+            "etcd_server_shared_setting_info", "Settings that must be the same on all members.", ["flag", "value"],
+            () => rows.Append(["limits-file", QuotasOf(limits)]));
     }
+
+    /// <summary>Rates may differ on purpose, because each member counts its own clients.</summary>
+    private static string QuotasOf(LimitsFile? limits) => limits?.Quotas is [_, ..] quotas
+        ? HashOf(string.Join(',', quotas.Select(static one => $"{one.Prefix} {one.Bytes} {one.Keys}")))
+        : "no quotas";
 
     /// <summary>In one spelling, whether it comes from a flag, a config file or the default.</summary>
     private static string ValueOf(string flag, ServerOptions options)

@@ -12,7 +12,7 @@ namespace Etcd.Hosting.Configuration;
 internal static class LimitsText
 {
     private const string User = "user", Prefix = "prefix", Requests = "requests-per-second", Bytes = "bytes-per-second", Keys = "keys-per-second";
-    private const string Quota = "quota", QuotaKeys = "quota-keys";
+    private const string Quota = "quota", QuotaKeys = "quota-keys", None = "none";
 
     /// <exception cref="FormatException">Names the line and what to write there.</exception>
     public static (IReadOnlyList<RateLimit> Rates, IReadOnlyList<PrefixQuota> Quotas) Parse(string text)
@@ -53,11 +53,14 @@ internal static class LimitsText
         if (map.Repeated is [var (repeated, line), ..])
             throw Mistake(line, $"{repeated} stands twice in one limit; begin each limit with '- '");
         var limit = new RateLimit();
-        (long? bytes, long? keys) = (null, null);
+        (long? bytes, long? keys, bool isLifted) = (null, null, false);
         foreach ((string key, YamlItem value) in map.Pairs)
         {
             switch (key.ToLowerInvariant())
             {
+                case Quota or QuotaKeys when TextOf(key, value) == None:
+                    isLifted = true;
+                    break;
                 case Quota:
                     bytes = ByteCount.Parse(DigitsOf(key, value)) is > 0 and var size ? size
                         : throw Mistake(value.Line, $"{key} is \"{TextOf(key, value)}\"; write a size above 0, such as 100MB or 2GiB");
@@ -73,7 +76,11 @@ internal static class LimitsText
         }
         bool hasRate = limit is not { RequestsPerSecond: null, BytesPerSecond: null, KeysPerSecond: null };
         if ((bytes ?? keys) is null)
-            return hasRate ? new(limit, null) : throw Mistake(map.Line, $"this limit has no rate; add {Requests}, {Bytes}, {Keys} or {Quota}");
+        {
+            return hasRate || isLifted
+                ? new(hasRate ? limit : null, Quota: null)
+                : throw Mistake(map.Line, $"this limit has no rate; add {Requests}, {Bytes}, {Keys} or {Quota}");
+        }
         return limit is { User: null, Prefix.Length: > 0 }
             ? new(hasRate ? limit : null, new PrefixQuota(limit.Prefix, bytes, keys))
             : throw Mistake(map.Line, $"a quota is for a prefix, whoever writes; give this limit a {Prefix} and no {User}");

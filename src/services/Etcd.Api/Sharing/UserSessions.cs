@@ -4,6 +4,7 @@ using Etcd.Foundation.Sharing;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
+using Etcd.Store.Auth;
 
 namespace Etcd.Api.Sharing;
 
@@ -28,7 +29,9 @@ public sealed class UserSessions
     /// <summary>Counts a new connection for the user in its certificate, because a leaked one may never make a call.</summary>
     public void Connected(ClientConnection connection)
     {
-        if (connection.CertificateNamesUser && _member.Auth.Current is { Enabled: true } view && view.Users.ContainsKey(connection.CommonName))
+        AuthView view = _member.Auth.Current;
+        connection.Sessions.ExpectsUser = view.Enabled;
+        if (connection.CertificateNamesUser && view.Enabled && view.Users.ContainsKey(connection.CommonName))
             Admit(connection.Sessions, connection.CommonName);
     }
 

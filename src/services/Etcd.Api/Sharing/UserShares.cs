@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Sharing;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
@@ -82,6 +83,7 @@ internal sealed class UserShares(IMember member, Rejections rejections)
             ? (Math.Min(keys.MemoryBytes, member.StateBytes), keys.Keys * DeletionBytes)
             : (keys.Bytes, (long)(Math.Min(keys.MemoryBytes, keys.LiveBytes + (2 * keys.Keys * DeletionBytes)) / PageFill));
         long share = StateOf(user).Calm[(int)resource].Raise(held + deletion, room.ShareOf(held), room);
+        Planted.Bug("ShareIsZero", ref share, wrong: 0);
         return new ShareUse(user, resource, held, Math.Max(share - deletion, 0));
     }
 

@@ -6,7 +6,7 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Settings by which the cluster would behave differently depending on which member leads or takes a request.</summary>
 internal static class SettingsCheck
 {
-    private const string Name = "settings", Info = "etcd_server_shared_setting_info";
+    private const string Name = "settings", Info = "etcd_server_shared_setting_info", LimitsFile = "limits-file";
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Commands commands)
     {
@@ -25,8 +25,9 @@ internal static class SettingsCheck
             yield return new Finding(Name, Severity.Warning, $"the members differ in --{setting.Key}: {where}")
             {
                 Member = values[0].Count() == 1 ? odd.Title : "",
-                Fix = $"{AdviceOn(setting.Key)}, and restart those that you change one at a time",
-                Command = commands.Anywhere("member", "ok-to-stop", odd.Title),
+                Fix = setting.Key == LimitsFile ? "write the same quotas into each member's file; a running member reads it again"
+                    : $"{AdviceOn(setting.Key)}, and restart those that you change one at a time",
+                Command = setting.Key == LimitsFile ? "" : commands.Anywhere("member", "ok-to-stop", odd.Title),
             };
         }
     }

@@ -16,6 +16,9 @@ internal sealed class HistoryBatch
     /// <summary>Bytes of events that are collected in one batch, about.</summary>
     private static long MaxBytes => Limit.Of(4 << 20, least: 256);
 
+    /// <summary>A user's batch is so many times smaller, because the watchers of other users wait for it.</summary>
+    private const int PartsForUsers = 16;
+
     private readonly Dictionary<Watcher, List<FoundEvent>> _events = [];
     private readonly long _maxCopiedBytes;
     // An event counts once for each of its watchers.
@@ -111,12 +114,13 @@ internal sealed class HistoryBatch
         if (from > target)
             return;
         List<Watcher> found = [];
+        long maxBytes = watchers[0].Stream.Client.User.Length > 0 ? MaxBytes / PartsForUsers : MaxBytes;
         long revisions = 0;
         long last = 0;
         RecordCursor cursor = records.Scan(new Revision(from, 0));
         while (cursor.MoveNext() && cursor.Revision.Main <= target)
         {
-            if (cursor.Revision.Main != last && (++revisions > MaxRevisions || _listedBytes > MaxBytes))
+            if (cursor.Revision.Main != last && (++revisions > MaxRevisions || _listedBytes > maxBytes))
             {
                 _nextRevision = cursor.Revision.Main;
                 return;

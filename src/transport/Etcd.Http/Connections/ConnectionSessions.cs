@@ -13,6 +13,7 @@ public sealed class ConnectionSessions(MemoryAccountant accountant, long ownByte
     private const int StepBytes = 8 << 10;
 
     private readonly Lock _lock = new();
+    private readonly long _ownBytes = ownBytes;
     private volatile SessionAccount? _account;
     private long _bytes = ownBytes, _countedBytes;
 
@@ -25,11 +26,16 @@ public sealed class ConnectionSessions(MemoryAccountant accountant, long ownByte
     /// <summary>A call has named its user. Until then, the account is that of the certificate's name.</summary>
     public bool HasCaller { get; set; }
 
+    /// <summary>Its first call will name a user. That call may take the room of a connection, even if it is a stream.</summary>
+    public bool ExpectsUser { get; set; }
+
     /// <summary>It fitted into its user's share when it was opened, or later.</summary>
     public bool IsAdmitted { get; set; }
 
     /// <summary>Why the last <see cref="TryCharge"/> has failed, if the user's share was the cause.</summary>
     public string? Rejection { get; private set; }
+
+    private bool IsFirstOfUser => ExpectsUser && !HasCaller && Volatile.Read(ref _bytes) <= 2 * _ownBytes;
 
     /// <summary>Charges the accountant if it has room, and the user's share has too.</summary>
     /// <param name="isOptional">The caller rejects nothing if there is no room.</param>
@@ -40,7 +46,7 @@ public sealed class ConnectionSessions(MemoryAccountant accountant, long ownByte
             Rejection = isOptional ? null : account.Reject(use, bytes)?.Rejection;
             return false;
         }
-        kind = _account?.StepFor(kind, bytes) ?? kind;
+        kind = _account?.StepFor(kind, bytes) ?? (kind == SessionKind.Bulk && IsFirstOfUser ? SessionKind.Connection : kind);
         if (!(isOptional ? accountant.TryChargeOptional(kind, bytes) : accountant.TryChargeSession(kind, bytes)))
         {
             Rejection = null;

@@ -46,6 +46,22 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public async Task Metrics_AUserAtItsShare_IsNamedOnlyToRoot()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
+        Token hog = await AddWriterAsync(server, "hog", "hog/");
+        await RepeatAsync(n => server.Client.StatusAsync(PutPath, Put($"hog/{n}", s_value), hog));
+
+        string forAll = await server.Server.Http.GetStringAsync("/metrics");
+        server.Server.Http.DefaultRequestHeaders.Add("Authorization", server.Root.Value);
+        string forRoot = await server.Server.Http.GetStringAsync("/metrics");
+
+        Assert.Contains("\netcd_server_share_rejections_total{resource=\"database\"} 1\n", forAll, StringComparison.Ordinal);
+        Assert.DoesNotContain("hog", forAll, StringComparison.Ordinal);
+        Assert.Contains("\netcd_server_share_ratio{holder=\"hog\",resource=\"database\"} ", forRoot, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Put_HistoryFillsTheShare_WorksAgainAfterACompaction()
     {
         await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);

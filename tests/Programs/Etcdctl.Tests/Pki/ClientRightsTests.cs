@@ -89,7 +89,8 @@ public sealed class ClientRightsTests : IDisposable
         await MustAsync(app, "put", "/app/3", "x");
 
         await MustAsync(Root, "client", "add", "app", "--no-key", "--quota-keys=9");
-        await MustAsync(Root, "client", "remove", "app");
+        ToolResult removed = await Tool.RunAsync(Root, "client", "remove", "app");
+        Assert.True(removed.Code == 0 && removed.Complaint.Contains("still has 3 keys", StringComparison.Ordinal), removed.ToString());
         Assert.DoesNotContain("v1/", await MustAsync(Root, "role", "get", "etcd:quotas"), StringComparison.Ordinal);
     }
 

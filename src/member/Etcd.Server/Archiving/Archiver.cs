@@ -275,9 +275,12 @@ internal sealed class Archiver
             idleSteps += await StepAsync(isStopping: true) ? 0 : 1;
     }
 
-    /// <summary>Waits for the next step. A new mark or a stop ends the wait, so that the archive lags no more than it must.</summary>
+    /// <summary>Waits for the next step. A new mark or a stop ends the wait, so that the archive lags no more than it must. So does a
+    /// burst of writes, whose entries would leave the log before the next step.</summary>
     private async Task PauseWritingAsync()
     {
+        if (_segments.IsWriter)
+            _entries.RingAfter(ObjectBytes / 2, () => _writerWake.TrySetResult());
         await await Task.WhenAny(_clock.DelayAligned(s_stepInterval, _stopping.Token), _writerWake.Task);
         if (_writerWake.Task.IsCompleted)
             _writerWake = new TaskCompletionSource();

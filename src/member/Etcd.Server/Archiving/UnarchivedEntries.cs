@@ -32,6 +32,9 @@ internal sealed class UnarchivedEntries : IDisposable
     /// <summary>About how much the log has grown since <see cref="ReadAsync"/>.</summary>
     public long NewBytes => _storage.AppendedBytes - _appendedAtLastRead;
 
+    /// <summary>Calls back once, on another thread, when the log has grown by so much from now on.</summary>
+    public void RingAfter(long bytes, Action ring) => _feed.RingAt(_storage.AppendedBytes + bytes, ring);
+
     /// <summary>Whether a snapshot at this index would keep the next start from reading wanted entries. Any thread.</summary>
     public bool AreNeededUpTo(ulong index) => Volatile.Read(ref _keptFrom) is var from && from <= index && !IsGone(from);
 

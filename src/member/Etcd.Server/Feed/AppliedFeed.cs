@@ -15,6 +15,7 @@ public sealed class AppliedFeed
     private readonly AppliedPosition _applied;
     private readonly Action _wakeLoop;
     private ImmutableArray<FeedSubscription> _subscriptions = [];
+    private GrowthAlarm? _alarm;
     private volatile bool _isStopped;
 
     internal AppliedFeed(AppliedPosition applied, Action wakeLoop, IExecutor executor)
@@ -39,12 +40,21 @@ public sealed class AppliedFeed
         return subscription;
     }
 
+    /// <summary>Calls back once, on the member loop, when the log has reached a size. It replaces the alarm that was set before.</summary>
+    /// <param name="appendedBytes">As <see cref="MemoryStorage.AppendedBytes"/>.</param>
+    internal void RingAt(long appendedBytes, Action ring) => Volatile.Write(ref _alarm, new GrowthAlarm(appendedBytes, ring));
+
     /// <summary>Responds to the reads that wait. Member loop.</summary>
     /// <param name="savedIndex">Later entries may be applied, but the storage does not have them yet.</param>
     internal void Serve(MemoryStorage storage, ulong savedIndex)
     {
         foreach (FeedSubscription subscription in _subscriptions)
             subscription.Serve(storage, Math.Min(_applied.Index, savedIndex));
+        if (Volatile.Read(ref _alarm) is { } alarm && storage.AppendedBytes >= alarm.AppendedBytes
+            && ReferenceEquals(Interlocked.CompareExchange(ref _alarm, null, alarm), alarm))
+        {
+            alarm.Ring();
+        }
     }
 
     /// <summary>Fails all reads, also later ones.</summary>
@@ -65,4 +75,6 @@ public sealed class AppliedFeed
     }
 
     internal void Remove(FeedSubscription subscription) => ImmutableInterlocked.Update(ref _subscriptions, all => all.Remove(subscription));
+
+    private sealed record GrowthAlarm(long AppendedBytes, Action Ring);
 }

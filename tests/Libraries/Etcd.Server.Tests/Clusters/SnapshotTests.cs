@@ -36,6 +36,23 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public async Task Feed_TheLogReachesASize_RingsOnce()
+    {
+        await using TestCluster cluster = NewCluster();
+        await cluster.StartAsync("a");
+        Member member = await cluster.WaitForLeaderAsync();
+        int rings = 0;
+        member.Feed.RingAt(appendedBytes: 50_000, () => Interlocked.Increment(ref rings));
+
+        await member.PutSoonAsync("short");
+        Assert.Equal(0, Volatile.Read(ref rings));
+        for (int i = 0; i < 5; i++)
+            await member.PutSoonAsync(new string('k', 30_000));
+
+        Assert.Equal(1, Volatile.Read(ref rings));
+    }
+
+    [Fact]
     public async Task Learner_OfALongHistory_GetsASnapshotWithTheMembers()
     {
         await using TestCluster cluster = NewCluster();

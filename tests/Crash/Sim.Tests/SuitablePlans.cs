@@ -39,6 +39,7 @@ internal static class SuitablePlans
         PlantedBug.ExpiredCandidateWins => 29,
         PlantedBug.ProposesAppliedRequestAgain => 30,
         PlantedBug.ReadsAloneDuringPromotion => 112,
+        PlantedBug.ShareIsZero => 91,
         PlantedBug.TransferWithoutEvidence => 58,
         PlantedBug.StalledLeaderExpiresLeases => 328,
         _ => 0,

@@ -255,6 +255,7 @@ public sealed class CallTests
         outgoing.Writer.Complete();
         await body.CopyToAsync(Stream.Null);
         Assert.Equal("0", response.TrailingHeaders.GetValues("grpc-status").Single());
+        Assert.Equal("", response.TrailingHeaders.GetValues("grpc-message").Single());
     }
 
     [Fact]

@@ -83,11 +83,9 @@ internal sealed class CallRoute : RequestRoute
         return new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status), .. fix, .. pushback]);
     }
 
-    public static IReadOnlyList<HeaderField> StatusFields(GrpcStatus status)
-    {
-        var code = new HeaderField(GrpcHeaders.Status, StatusCodeText.Digits(status.Code));
-        return string.IsNullOrEmpty(status.Message) ? [code] : [code, new HeaderField(GrpcHeaders.Message, StatusMessage.Encode(status.Message))];
-    }
+    // Compat: Go sends the message also if it is empty. Erlang's client eetcd waits for both fields.
+    public static IReadOnlyList<HeaderField> StatusFields(GrpcStatus status) =>
+        [new(GrpcHeaders.Status, StatusCodeText.Digits(status.Code)), new(GrpcHeaders.Message, StatusMessage.Encode(status.Message ?? ""))];
 
     private static CallRoute Refuse(CallRouter connection, int httpStatus, GrpcStatus status) =>
         new(connection) { Refusal = new HeaderList(httpStatus, [s_contentType, .. StatusFields(status)]) };

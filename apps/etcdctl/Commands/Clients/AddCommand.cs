@@ -10,7 +10,6 @@ using Etcd.Pki.Requests;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
-using Etcd.Protocol.Rpc;
 using Etcd.Store.Auth;
 using Etcdctl.Cli;
 using Etcdctl.Commands.Archive;
@@ -157,7 +156,7 @@ internal sealed class AddCommand(
             await (roles is null ? _accounts.RemoveAsync(name) : _accounts.DeleteRolesAsync(name));
             throw;
         }
-        string[] endpoints = await FindEndpointsAsync();
+        string[] endpoints = await ClientEndpoints.ListAsync(invocation, invocation.Settings!, client);
         PkiCommands.Guard(() => folder.WriteSettings(endpoints));
         await new ArchiveWait(invocation, client).RunAsync("would reject the new certificate");
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null, endpoints);
@@ -266,16 +265,6 @@ internal sealed class AddCommand(
 
     /// <summary>The client URLs of the voters, and of the running learners that are not standbys. Such a learner is a voter a few seconds
     /// later, and clients go on to the next endpoint until then.</summary>
-    private async Task<string[]> FindEndpointsAsync()
-    {
-        IList<Member> members = (await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted)).Members;
-        var standby = new Standby(invocation, invocation.Settings!);
-        bool[] serves = await Task.WhenAll(members.Select(async one => !one.IsLearner || await standby.IsAsync(one, client) == false));
-        return [.. members.Where((_, i) => serves[i])
-            .OrderBy(static member => member.IsLearner).ThenBy(static member => member.Name, StringComparer.Ordinal)
-            .SelectMany(static member => member.ClientURLs).Distinct(StringComparer.Ordinal)];
-    }
-
     private void Report(string? rights, bool existed, DateTimeOffset end, bool hasKey, string[] endpoints)
     {
         string use = ShellLine.Of($". {folder.InstalledSettings}");

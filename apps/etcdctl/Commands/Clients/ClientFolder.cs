@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Certificates.Errors;
+using Etcd.Certificates.Files;
 using Etcd.Certificates.Keys;
 using Etcd.Foundation;
 using Etcd.Pki.Managed;
@@ -102,13 +103,30 @@ internal sealed class ClientFolder(string folder, string installed)
         return list?.Allows(owner, IssuedList.NameOf(certificate.PublicKey)) ?? true;
     }
 
+    /// <summary>Replaces the endpoints in the folder's settings, and leaves the operator's other lines alone.</summary>
+    /// <returns>False if the folder has no settings with the former endpoints.</returns>
+    /// <exception cref="PkiException">The file cannot be read or written.</exception>
+    public bool TryReplaceEndpoints(IEnumerable<string> former, IEnumerable<string> endpoints)
+    {
+        string path = Path.Combine(folder, Settings);
+        string[] lines = File.Exists(path) ? InputFile.ReadText(path).Split('\n') : [];
+        int at = Array.IndexOf(lines, LineOf(former));
+        if (at < 0)
+            return false;
+        lines[at] = LineOf(endpoints);
+        ManagedFiles.Real.WritePublic(path, string.Join('\n', lines));
+        return true;
+    }
+
     /// <exception cref="PkiException">The file cannot be written.</exception>
     public void WriteSettings(IEnumerable<string> endpoints) => ManagedFiles.Real.WritePublic(
         Path.Combine(folder, Settings), ShellLine.Of($"""
-        export ETCDCTL_ENDPOINTS={string.Join(',', endpoints)}
+        {LineOf(endpoints):ready}
         export ETCDCTL_CACERT={InstalledTrust}
         export ETCDCTL_CERT={InstalledCertificate}
         export ETCDCTL_KEY={InstalledKey}
 
         """));
+
+    private static string LineOf(IEnumerable<string> endpoints) => ShellLine.Of($"export ETCDCTL_ENDPOINTS={string.Join(',', endpoints)}");
 }

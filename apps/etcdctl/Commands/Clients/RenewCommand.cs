@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation;
 using Etcd.Pki.Managed;
@@ -20,7 +21,8 @@ internal static class RenewCommand
         Use = "renew",
         Short = "Renews the certificate that etcdctl itself is given, and its CA bundle",
         Long = """
-            Replaces the files of --cert and --cacert. The key stays. A client runs this with its own settings, daily from cron:
+            Replaces the files of --cert and --cacert. The key stays. It also adds new members to the etcdctl.env beside them. A
+            client runs this with its own settings, daily from cron:
 
               . /path/to/etcdctl.env && etcdctl client renew
 
@@ -51,7 +53,10 @@ internal static class RenewCommand
         CheckNotExpired(own, Path.GetDirectoryName(Path.GetFullPath(files.CertificateFile))!);
         CertificateResponse response = await ClientCommands.ManagedAsync(client.Maintenance.RenewCertificateAsync(invocation.Interrupted));
         DateTimeOffset end = ClientCommands.Store(files, response, own.PublicKey);
-        await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
+        bool[] responds = await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
+        // A member keeps the endpoints of its own root.
+        if (Holder.Of(own).MemberId == 0)
+            await FollowMembersAsync(invocation, settings, client, settings.Endpoints.Where((_, i) => responds[i]));
         return end;
     }
 
@@ -60,6 +65,21 @@ internal static class RenewCommand
         DateTimeOffset end = await RenewAsync(invocation, ClientSettings.From(invocation));
         invocation.Terminal.Out.Write($"Renewed: valid until {end:u}\n");
         invocation.Report(json => json.Member("changed", true).Member("expires", end));
+    }
+
+    /// <summary>A client that never learns of new members is cut off once the old ones are replaced.</summary>
+    private static async Task FollowMembersAsync(
+        Invocation invocation, ClientSettings settings, EtcdClient client, IEnumerable<string> responding)
+    {
+        string[] members = await ClientEndpoints.ListAsync(invocation, settings, client);
+        string[] endpoints = ClientEndpoints.Follow(settings.Endpoints, responding, members);
+        if (endpoints.SequenceEqual(settings.Endpoints))
+            return;
+        string folder = Path.GetDirectoryName(Path.GetFullPath(settings.Tls.Cert))!;
+        bool isStored = PkiCommands.Guard(() => new ClientFolder(folder, folder).TryReplaceEndpoints(settings.Endpoints, endpoints));
+        invocation.Terminal.Error.WriteLine(TerminalText.Printable(
+            $"The cluster's endpoints are {string.Join(',', endpoints)}. "
+            + (isStored ? "They are now in etcdctl.env; give them to the application too." : "Give them to this client.")));
     }
 
     private static void CheckNotExpired(X509Certificate2 own, string folder)
@@ -75,17 +95,19 @@ internal static class RenewCommand
     }
 
     /// <summary>A member that has only seen the old certificate would report this client as overdue, and hold up a rotation.</summary>
-    private static async Task ShowAsync(Invocation invocation, ClientSettings settings, string endpoint)
+    /// <returns>Whether the endpoint has responded.</returns>
+    private static async Task<bool> ShowAsync(Invocation invocation, ClientSettings settings, string endpoint)
     {
         try
         {
             ClientSettings one = settings with { Endpoints = [endpoint], Credentials = null, CommandTimeout = s_showPatience };
             using EtcdClient client = one.Create(invocation.Terminal);
             await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted);
+            return true;
         }
         catch (Exception failure) when (failure is EtcdClientException or ExitException)
         {
-            // A member that is down forgets what it has seen.
+            return false; // A member that is down forgets what it has seen.
         }
     }
 }

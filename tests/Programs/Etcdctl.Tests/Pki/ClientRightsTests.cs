@@ -95,6 +95,23 @@ public sealed class ClientRightsTests : IDisposable
     }
 
     [Fact]
+    public async Task ClientRenew_AfterTheMembersHaveChanged_WritesTheirEndpoints()
+    {
+        const string Gone = "https://127.0.0.1:1";
+        using var cluster = new ManagedCluster("a", "b");
+        await cluster.StartAsync();
+        await MustAsync(cluster.Root("a"), "client", "add", "app", "--prefix=/app/", $"--out={cluster.P("app")}");
+        (string a, string b, string written) = (cluster.ClientUrl("a"), cluster.ClientUrl("b"), cluster.Read("app/etcdctl.env"));
+        await File.WriteAllTextAsync(cluster.P("app/etcdctl.env"), written.Replace(b, Gone, StringComparison.Ordinal) + "# mine\n");
+
+        await MustAsync(
+            new ToolInput(), "client", "renew", $"--endpoints={a},{Gone}", $"--cacert={cluster.P("app/ca.pem")}",
+            $"--cert={cluster.P("app/client.pem")}", $"--key={cluster.P("app/client-key.pem")}");
+
+        Assert.Equal(written + "# mine\n", cluster.Read("app/etcdctl.env"));
+    }
+
+    [Fact]
     public async Task ClientAdd_InAClusterOfThree_MonitorSeesAllButValues_AndAQuotaNeedsEveryMember()
     {
         const string Denied = "PermissionDenied";

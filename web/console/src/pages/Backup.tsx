@@ -89,8 +89,8 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
       {newest && (
         <section aria-labelledby="use" class="backup-use">
           <h2 id="use">Use it</h2>
-          <p>Show what changed below a prefix in the last ten minutes; with <code>--yes</code>, undo it:</p>
-          <Command text={`etcdctl archive revert ${word} --prefix /app/ --at '10m ago'`} />
+          <p>Show the keys below a prefix that were deleted in the last ten minutes; with <code>--yes</code>, bring them back:</p>
+          <Command text={`etcdctl archive revert ${word} --prefix /app/ --only-missing --at '10m ago'`} />
           <p>Make a snapshot of the newest moment:</p>
           <Command text={`etcdutl archive export ${word} snapshot.db`} />
         </section>

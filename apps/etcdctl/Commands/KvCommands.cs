@@ -48,7 +48,7 @@ internal static class KvCommands
             Short = "Removes the specified key or range of keys [key, range_end)",
             Group = CommandGroup.KeyValue,
             Run = DeleteAsync,
-        }),
+        }).With(Flag.Bool(DeletionInParts.Flag, value: false, "delete a large range in several revisions, not atomically")),
         new Command
         {
             Use = "compaction [options] <revision>",
@@ -111,6 +111,9 @@ internal static class KvCommands
     private static async Task DeleteAsync(Invocation invocation)
     {
         DeleteRangeRequest request = KvRequests.Delete(invocation.Flags, out bool isRange);
+        bool isInParts = invocation.Flags.IsOn(DeletionInParts.Flag) && !request.RangeEnd.IsEmpty;
+        if (isInParts && request.PrevKv)
+            throw Invocation.BadArguments($"`--{DeletionInParts.Flag}` and `--prev-kv` cannot be set at the same time, choose one");
         if (isRange && !invocation.Flags.IsOn("range"))
         {
             IReadOnlyList<string> keys = invocation.Arguments;
@@ -120,7 +123,9 @@ internal static class KvCommands
             await Task.Delay(s_timeToThink, invocation.Interrupted);
         }
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.Delete(await client.Kv.DeleteAsync(request, invocation.Interrupted));
+        invocation.Printer.Delete(isInParts
+            ? await DeletionInParts.RunAsync(client, request, invocation.Interrupted)
+            : await client.Kv.DeleteAsync(request, invocation.Interrupted));
     }
 
     private static async Task CompactAsync(Invocation invocation)

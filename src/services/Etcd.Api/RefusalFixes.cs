@@ -14,6 +14,7 @@ internal sealed class RefusalFixes(IMember member, ApiOptions options)
     {
         [EtcdError.RequestTooLarge] = () => $"send less, or raise the server's --max-request-bytes, which is {options.MaxRequestBytes}",
         [EtcdError.TooManyOps] = () => $"split the transaction, or raise the server's --max-txn-ops, which is {options.MaxTxnOps}",
+        [EtcdError.DeletionTooLarge] = static () => "`etcdctl del --in-parts` does that",
         [EtcdError.Compacted] = () => $"history is compacted up to revision {member.Kv.CompactedRevision}; name a later one",
         [EtcdError.FutureRevision] = () => $"name a revision up to {member.Kv.CurrentRevision}",
         [EtcdError.NotReady] = () => ReadinessText.Of(member),

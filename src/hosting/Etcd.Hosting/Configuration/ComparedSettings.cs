@@ -10,7 +10,7 @@ namespace Etcd.Hosting.Configuration;
 internal static class ComparedSettings
 {
     private const long DefaultQuota = 2L << 30;
-    private const string NotSet = "not set";
+    private const string NotSet = "not set", LimitsFlag = "limits-file";
 
     private static readonly string[] s_byValue =
     [
@@ -47,17 +47,20 @@ internal static class ComparedSettings
             ["client-cert-auth", options.ClientTls.Settings.ClientCertAuth ? "true" : "false"],
             .. s_byValue.Select(flag => new[] { flag, ValueOf(flag, options) }),
             .. s_byHash.Select(flag => new[] { flag, HashOf(ValueOf(flag, options)) }),
-            .. SharedSettings.FileFlags.Select(flag => new[] { flag, Presence(ValueOf(flag, options)) }),
+            .. SharedSettings.FileFlags.Except([LimitsFlag]).Select(flag => new[] { flag, Presence(ValueOf(flag, options)) }),
         ];
         registry.AddSampledInfo(
             "etcd_server_shared_setting_info", "Settings that must be the same on all members.", ["flag", "value"],
-            () => rows.Append(["limits-file", QuotasOf(limits)]));
+            () => rows.Append([LimitsFlag, DescribeLimits(limits)]));
     }
 
     /// <summary>Rates may differ on purpose, because each member counts its own clients.</summary>
-    private static string QuotasOf(LimitsFile? limits) => limits?.Quotas is [_, ..] quotas
-        ? HashOf(string.Join(',', quotas.Select(static one => $"{one.Prefix} {one.Bytes} {one.Keys}")))
-        : "no quotas";
+    private static string DescribeLimits(LimitsFile? limits) => limits?.Quotas switch
+    {
+        null => NotSet,
+        [] => "set",
+        var quotas => HashOf(string.Join(',', quotas.Select(static one => $"{one.Prefix} {one.Bytes} {one.Keys}"))),
+    };
 
     /// <summary>In one spelling, whether it comes from a flag, a config file or the default.</summary>
     private static string ValueOf(string flag, ServerOptions options)

@@ -92,7 +92,7 @@ public sealed class UserSessions
         return _users.GetOrAdd(user, new Entry(new SessionAccount(user, _member.Memory, () => HasNeighbours(user), _rejections.Count), []));
     }
 
-    private bool HasNeighbours(string user) => _member.Holdings?.HasNeighbours(user, countsReaders: true) ?? false;
+    private bool HasNeighbours(string user) => _member.Holdings?.HasNeighbours(user) ?? false;
 
     private sealed record Entry(SessionAccount Account, ConcurrentQueue<ConnectionSessions> Told);
 }

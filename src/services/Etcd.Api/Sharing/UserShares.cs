@@ -34,7 +34,7 @@ internal sealed class UserShares(IMember member, Rejections rejections)
     public EtcdError? Check(string user, RequestOpKind? kind, ReadOnlySpan<byte> request, long costBytes, out Claim? claim)
     {
         claim = null;
-        if (member.Holdings is not { } holdings || !holdings.HasNeighbours(user, countsReaders: false))
+        if (member.Holdings is not { } holdings || !holdings.HasNeighbours(user))
             return null;
         InFlight inFlight = StateOf(user).InFlight;
         // The other members may have admitted as much.
@@ -62,7 +62,7 @@ internal sealed class UserShares(IMember member, Rejections rejections)
 
     /// <summary>What each user holds who has a share.</summary>
     public IEnumerable<ShareUse> Measure() => member.Holdings is not { } holdings ? [] : member.Auth.Current.Users.Keys
-        .Where(user => holdings.HasNeighbours(user, countsReaders: false))
+        .Where(user => holdings.HasNeighbours(user))
         .SelectMany(user => holdings.Of(user) is var held ? s_resources.Select(resource => Measure(user, resource, held)) : []);
 
     /// <summary>Whether a user that held everything would still be far from its share, so that nothing needs to be counted.</summary>

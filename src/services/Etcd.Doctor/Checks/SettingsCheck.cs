@@ -22,12 +22,13 @@ internal static class SettingsCheck
                 continue;
             MemberFacts odd = values[0].First();
             string where = string.Join("; ", values.Select(static same => $"{Describe(same.Key)} on {Names(same)}"));
+            bool isOfQuotas = setting.Key == LimitsFile && values.All(static same => same.Key != "not set");
             yield return new Finding(Name, Severity.Warning, $"the members differ in --{setting.Key}: {where}")
             {
                 Member = values[0].Count() == 1 ? odd.Title : "",
-                Fix = setting.Key == LimitsFile ? "write the same quotas into each member's file; a running member reads it again"
+                Fix = isOfQuotas ? "write the same quotas into each member's file; a running member reads it again"
                     : $"{AdviceOn(setting.Key)}, and restart those that you change one at a time",
-                Command = setting.Key == LimitsFile ? "" : commands.Anywhere("member", "ok-to-stop", odd.Title),
+                Command = isOfQuotas ? "" : commands.Anywhere("member", "ok-to-stop", odd.Title),
             };
         }
     }

@@ -17,6 +17,9 @@ internal sealed record SpaceAdvice(string Cause, string Fix, string Command)
     /// <summary>A smaller share of the data, or of the database, does not explain why it is full.</summary>
     private const double Notable = 0.1;
 
+    /// <summary>The deletion of more keys at once may not fit a member's memory.</summary>
+    private const long ManyKeys = 2000;
+
     public static SpaceAdvice For(MemberFacts member, ClusterFacts facts, Commands commands)
     {
         string defragment = string.Join(
@@ -69,8 +72,9 @@ internal sealed record SpaceAdvice(string Cause, string Fix, string Command)
         if (row is not { Cut: false } || !Utf8.IsValid(row.Name.Span) || row.Name.Span.Contains((byte)0))
             return "";
         string name = row.Name.ToStringUtf8();
+        string[] inParts = row.Sizes.Keys > ManyKeys ? ["--in-parts"] : [];
         return row.Depth > 0
-            ? $". If no key with that prefix is needed: `{commands.Anywhere(Commands.Patience, "del", "--prefix", "--", name)}`"
+            ? $". If no key with that prefix is needed: `{commands.Anywhere([Commands.Patience, "del", .. inParts, "--prefix", "--", name])}`"
             : $". If that key is not needed: `{commands.Anywhere("del", "--", name)}`";
     }
 }

@@ -8,7 +8,7 @@ namespace Etcd.Store.Sharing;
 internal sealed class Territories
 {
     private readonly Dictionary<string, List<Territory>> _ofUser = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _readers = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _applications = new(StringComparer.Ordinal);
 
     public Territories(AuthView view)
     {
@@ -17,9 +17,10 @@ internal sealed class Territories
         foreach (string user in view.Users.Keys.Where(user => !view.HasRole(user, AuthView.Root)))
         {
             var identity = new Identity(user, view.Revision);
+            int before = ranges.Count;
             ranges.AddRange(view.RangesOf(identity, write: true).Within([0], [0]).Select(range => (range.Key, range.RangeEnd, user)));
-            if (view.ReadableParts(identity, [0], [0]).Count > 0)
-                _readers.Add(user);
+            if (ranges.Count > before || view.ReadableParts(identity, [0], [0]).Count > 0)
+                _applications.Add(user);
         }
         // A range comes before those inside it.
         ranges.Sort(static (left, right) =>
@@ -39,9 +40,8 @@ internal sealed class Territories
 
     public IReadOnlyList<Territory> Of(string user) => _ofUser.TryGetValue(user, out List<Territory>? own) ? own : [];
 
-    public bool HasWriterBesides(string user) => _ofUser.Count > (_ofUser.ContainsKey(user) ? 1 : 0);
-
-    public bool HasReaderBesides(string user) => _readers.Count > (_readers.Contains(user) ? 1 : 0);
+    /// <summary>Whether another user may read or write some key.</summary>
+    public bool HasApplicationBesides(string user) => _applications.Count > (_applications.Contains(user) ? 1 : 0);
 
     /// <summary>Whether the user may write the key, and it belongs to a narrower range of another user.</summary>
     public bool IsGuestAt(string user, byte[] key) => Of(user).Any(own => own.Inner.Any(inner => inner.Contains(key)));
@@ -56,10 +56,7 @@ internal sealed class Territories
             added.HasOtherWriters |= overlaps;
             int order = CompareEnds(rangeEnd, outer.RangeEnd);
             if (order == 0 && outer.Key.AsSpan().SequenceEqual(key))
-            {
-                outer.HasSeveralOwners = true;
                 return outer;
-            }
             if (overlaps && order <= 0)
             {
                 outer.Inner.Add(added);
@@ -86,9 +83,6 @@ internal sealed class Territory(byte[] key, byte[] rangeEnd)
 
     /// <summary>Several users may write some of its keys.</summary>
     public bool HasOtherWriters { get; set; }
-
-    /// <summary>It is exactly the range of several users.</summary>
-    public bool HasSeveralOwners { get; set; }
 
     /// <summary>The territories directly inside it.</summary>
     public List<Territory> Inner { get; } = [];

@@ -24,15 +24,13 @@ public sealed class UserHoldings
         ? known
         : _territories = new Territories(_auth.Current);
 
-    /// <summary>Whether the user has a share, because another application needs the same resource.</summary>
-    /// <param name="countsReaders">Whether the resource is also needed by users that only read.</param>
-    public bool HasNeighbours(string user, bool countsReaders)
+    /// <summary>Whether the user has a share, because the cluster has another application.</summary>
+    public bool HasNeighbours(string user)
     {
         if (_auth.Current is not { Enabled: true } view || view.HasRole(user, AuthView.Root) || !view.Users.ContainsKey(user))
             return false;
-        Territories territories = Current;
         // An application with the role root shows only by its writes. The user named root is the operator.
-        return territories.HasWriterBesides(user) || (countsReaders && territories.HasReaderBesides(user))
+        return Current.HasApplicationBesides(user)
             || _authors.Any(each => each.Key != AuthView.Root && each.Value.HasWritten && view.HasRole(each.Key, AuthView.Root));
     }
 
@@ -74,8 +72,7 @@ public sealed class UserHoldings
 
     public Author AuthorOf(string user) => _authors.GetOrAdd(user, static _ => new Author());
 
-    /// <summary>After a database was opened: a territory counts for its user. If it has several, it counts for none, because the others
-    /// must not be rejected for the keys of one.</summary>
+    /// <summary>After a database was opened: each user may have written all that is in its territories.</summary>
     internal void Load()
     {
         ConcurrentDictionary<string, Author> authors = new(StringComparer.Ordinal);
@@ -83,7 +80,7 @@ public sealed class UserHoldings
         foreach (string user in territories.Writers)
         {
             Author author = authors[user] = new Author();
-            foreach (Territory territory in territories.Of(user).Where(static territory => !territory.HasSeveralOwners))
+            foreach (Territory territory in territories.Of(user))
                 author.Add(territory.SizeIn(_store));
         }
         _authors = authors;

@@ -1,6 +1,7 @@
 using Etcd.Api.Admission;
 using Etcd.Api.Tests.Support;
 using Etcd.Foundation.Health;
+using Etcd.Foundation.Sharing;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Auth;
@@ -117,6 +118,28 @@ public sealed class ShareTests
 
         Assert.Equal(GrpcStatus.Ok, await server.Client.StatusAsync(PutPath, Put("steady/more", s_value), steady));
         Assert.StartsWith("user hog holds", Assert.Single(ProblemsOf(server)).Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Share_OfAUserThatIsOverItAtTheStart_LeavesAnEighthOfTheRoom()
+    {
+        var calm = new CalmShare();
+
+        Assert.Equal(36_000, calm.Raise(held: 35_000, share: 34_000, new Room(Free: 8000)));
+        Assert.Equal(36_000, calm.Raise(held: 36_000, share: 34_000, new Room(Free: 7000)));
+    }
+
+    [Fact]
+    public async Task Put_BesideAnApplicationThatOnlyReads_RaisesNoAlarm()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);
+        await server.AddUserAsync("reader", role: "reader");
+        var read = new Permission { PermType = Permission.Types.Type.Read, Key = Bytes("app/a") };
+        await server.ManageAsync("RoleGrantPermission", new AuthRoleGrantPermissionRequest { Name = "reader", Perm = read });
+
+        GrpcStatus rejection = await RepeatAsync(_ => server.Client.StatusAsync(PutPath, Put("app/a", s_value), server.Ann));
+
+        Assert.Contains("user ann", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -68,6 +68,7 @@ public class CommandLineTests
             Flags:
                   --from-key   delete keys that are greater than or equal to the given key using byte compare
               -h, --help       help for del
+                  --in-parts   delete a large range in several revisions, not atomically
                   --prefix     delete keys with matching prefix
                   --prev-kv    return deleted key-value pairs
                   --range      delete range of keys without delay

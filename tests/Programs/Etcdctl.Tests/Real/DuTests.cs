@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Etcd.Client;
 using Etcd.TestKit;
 
 namespace Etcdctl.Tests.Real;
@@ -10,6 +11,21 @@ public sealed partial class DuTests(RealEtcdFixture fixture) : IDisposable
     private readonly OurMembers _members = new();
 
     public void Dispose() => _members.Dispose();
+
+    [Fact]
+    public async Task Del_InParts_DeletesTheWholePrefixAndNothingElse()
+    {
+        string url = await StartAsync();
+        using var client = new EtcdClient(url);
+        foreach (int[] keys in Enumerable.Range(0, 4500).Chunk(125))
+            await client.Kv.TxnAsync(new() { Success = { keys.Select(static n => Operation.Put($"/app/{n}", "")) } });
+        long before = (await client.Kv.PutAsync("/app0", "stays")).Header.Revision;
+
+        Assert.Equal("4500\n", await RunAsync(url, "del", "--in-parts", "--prefix", "/app/"));
+
+        Assert.Equal("/app0\nstays\n", await RunAsync(url, "get", "--prefix", "/"));
+        Assert.Equal(before + 3, (await client.Kv.RangeAsync("/app0")).Header.Revision);
+    }
 
     [Fact]
     public async Task Du_MemberProxyAndSnapshot_ShowTheSameFigures()

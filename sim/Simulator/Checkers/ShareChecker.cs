@@ -49,8 +49,8 @@ internal sealed class ShareChecker(World world)
     public void Sent(IMessage request) => _largestCost = Math.Max(
         _largestCost, request.CalculateSize() + (RequestCost.PutOverhead * (request is TxnRequest txn ? CountPuts(txn) : 2)));
 
-    /// <summary>A share is never less than half of what the others leave. So a rejected user, with all that it has ever written, the
-    /// deletion of that, and all that can be in flight, must exceed that half.</summary>
+    /// <summary>A share is never less than half of what the others leave. So a rejected user, with all that it has ever written, its
+    /// uncommitted pages, its deletion, and all that can be in flight, must exceed that half.</summary>
     /// <param name="applied">The member's index when the call reached it.</param>
     /// <param name="openCalls">Those of the member, when this one ended.</param>
     public void CheckRejection(SimMember machine, int applied, Login who, EtcdError error, int openCalls)
@@ -66,7 +66,7 @@ internal sealed class ShareChecker(World world)
             .Sum(static pair => (long)pair.CalculateSize() + DeletionBytes);
         long inFlight = _largestCost * (1 + (openCalls * world.Members.Count));
         long free = machine.Running!.RoomOf(Resource.Database).Free;
-        if ((3 * written) + (2 * inFlight) <= free)
+        if ((6 * written) + (2 * inFlight) <= free)
             world.Findings.Add("share without a cause", $"{who} has written {written} bytes, {free} are free, and {machine.Name} says: {error.Message}");
     }
 

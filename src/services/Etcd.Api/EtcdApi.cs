@@ -57,6 +57,7 @@ public sealed class EtcdApi : IDisposable
         var rejections = new Rejections(registry);
         var shares = new UserShares(member, rejections);
         Sessions = new UserSessions(member, rejections);
+        Recorder.Add(new DeniedConnections(member.Memory, Sessions));
         Quotas = new PrefixQuotas(member.Kv, new ClientQuotas(member).Read, rejections);
         var callers = new Callers(member, Sessions);
         Rights = new Rights(member, callers, options, clock);

@@ -43,7 +43,7 @@ public sealed class MemoryAccountant
         _partBytes = heapBytes / Parts;
         RequestWindowBytes = (int)Math.Clamp(FloorOf(MemoryUse.Backlog) / WaitingClients, 64 << 10, 1 << 20);
         SmallQueue = new WorkQueue(this, () => SmallWorkBytes, isSmallestFirst: true);
-        LargeQueue = new WorkQueue(this, () => Math.Min(MostWorkBytes, SharedWorkParts * _partBytes), isSmallestFirst: false);
+        LargeQueue = new WorkQueue(this, () => Math.Min(MostWorkBytes, SharedWorkBytes), isSmallestFirst: false);
         Evictor = new Evictor(this, log ?? Logger.None);
     }
 
@@ -53,6 +53,10 @@ public sealed class MemoryAccountant
         get => _partBytes * Parts;
         set => _partBytes = value / Parts;
     }
+
+    /// <summary>What <see cref="MemoryUse.Log"/> needs for large entries, whatever its floor. Large requests get so much less as it
+    /// exceeds that floor, because each of them becomes such an entry.</summary>
+    public long LeastLogBytes { get; set; }
 
     /// <summary>Bytes of a request that its client may send before anybody reads them.</summary>
     public int RequestWindowBytes { get; }
@@ -68,6 +72,9 @@ public sealed class MemoryAccountant
     public WorkQueue LargeQueue { get; }
 
     internal Evictor Evictor { get; }
+
+    private long SharedWorkBytes =>
+        Math.Max((SharedWorkParts * _partBytes) - Math.Max(LeastLogBytes - FloorOf(MemoryUse.Log), 0), _partBytes);
 
     private long SmallWorkBytes => _partBytes / 2;
 

@@ -17,6 +17,9 @@ internal sealed class FilePurger(
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
+    /// <summary>With room for fewer segments than this, the member keeps no more than it needs and this number.</summary>
+    private const int FewSegments = 2;
+
     /// <summary>How long a deleted file waits for its other users. A network file system may always report some.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10), s_poll = TimeSpan.FromMilliseconds(100);
 
@@ -38,10 +41,12 @@ internal sealed class FilePurger(
         _loop.Wake();
     }
 
-    /// <summary>Called much more often: segments that stay for another member must not fill the disk, or two members are down.</summary>
+    /// <summary>Called much more often: segments that stay for another member must not fill the disk, or two members are down.
+    /// Nor must those of a flood of writes.</summary>
     public void LookAtRoom()
     {
-        if (_holdsSegments && hold.LacksRoom(files.FreeBytes(options.LogDirectory)))
+        long? freeBytes = files.FreeBytes(options.LogDirectory);
+        if (IsShort(freeBytes) || (_holdsSegments && hold.LacksRoom(freeBytes)))
             Look();
     }
 
@@ -60,6 +65,8 @@ internal sealed class FilePurger(
         _pause?.Dispose();
         CloseDiscarded();
     }
+
+    private bool IsShort(long? freeBytes) => freeBytes < FewSegments * options.WalSegmentBytes;
 
     private void CloseDiscarded()
     {
@@ -104,9 +111,11 @@ internal sealed class FilePurger(
         try
         {
             PurgeSnapshots();
-            string? held = hold.FindOldest(files.FreeBytes(options.LogDirectory));
+            long? freeBytes = files.FreeBytes(options.LogDirectory);
+            string? held = hold.FindOldest(freeBytes);
+            int kept = IsShort(freeBytes) ? Math.Min(options.MaxWalFiles, FewSegments) : options.MaxWalFiles;
             _holdsSegments = held is not null;
-            if (Purge(options.LogDirectory, PurgeKind.Segments, options.MaxWalFiles, beforeClosing, held) is [.., var newest])
+            if (Purge(options.LogDirectory, PurgeKind.Segments, kept, beforeClosing, held) is [.., var newest])
                 wal.Index.Forget(newest);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

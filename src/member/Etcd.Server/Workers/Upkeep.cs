@@ -77,7 +77,7 @@ internal sealed class Upkeep
         {
             memory.Tick();
             holdings.Settle();
-            room.LookAtDisk();
+            room.Look();
         });
 
     public void ScheduleTimeouts(Proposer proposer, ReadBarrier barrier, TokenProvider tokens)

@@ -23,6 +23,9 @@ public sealed class UserSessions
     /// <summary>Null if the member's connections take no file descriptors.</summary>
     public DescriptorBudget? Descriptors { get; set; }
 
+    /// <summary>More than half of the possible connections are open.</summary>
+    internal bool HasFewDescriptors => DescriptorRoom.Free < Descriptors?.MostConnections(ConnectionLimit.ReservedFromClients) / 2;
+
     private Room DescriptorRoom =>
         new(Descriptors?.FreeConnections(ConnectionLimit.ReservedFromClients) ?? long.MaxValue, Margin: ConnectionLimit.ReservedFromClients);
 

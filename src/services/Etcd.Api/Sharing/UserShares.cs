@@ -72,16 +72,16 @@ internal sealed class UserShares(IMember member, Rejections rejections)
         return IsAbove(member.RoomOf(Resource.Database), bytes) && IsAbove(member.RoomOf(Resource.Disk), bytes)
             && IsAbove(member.RoomOf(Resource.State), member.StateBytes + comingMemory);
 
-        static bool IsAbove(Room room, long used) => room.Free - room.Margin > 2 * used;
+        static bool IsAbove(Room room, long used) => room.Free - room.Margin - room.Unseen > 2 * used;
     }
 
     /// <summary>The share must also hold the deletion of all the user's keys, which takes room until it is compacted.</summary>
     private ShareUse Measure(string user, Resource resource, in KeySizes keys)
     {
-        Room room = member.RoomOf(resource);
         (long held, long deletion) = resource == Resource.State
             ? (Math.Min(keys.MemoryBytes, member.StateBytes), keys.Keys * DeletionBytes)
             : (keys.Bytes, (long)(Math.Min(keys.MemoryBytes, keys.LiveBytes + (2 * keys.Keys * DeletionBytes)) / PageFill));
+        Room room = member.RoomOf(resource).SeenBy(held);
         long share = StateOf(user).Calm[(int)resource].Raise(held + deletion, room.ShareOf(held), room);
         Planted.Bug("ShareIsZero", ref share, wrong: 0);
         return new ShareUse(user, resource, held, Math.Max(share - deletion, 0));

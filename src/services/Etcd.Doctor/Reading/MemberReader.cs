@@ -62,6 +62,12 @@ public sealed class MemberReader : IDisposable
     public async Task<MemberFacts> ReadAsync(MemberFacts known, CancellationToken cancellationToken)
     {
         MemberFacts facts = await ReadPagesAsync(known with { WhyUnseen = null }, cancellationToken);
+        // Only a caller whom the member knows gets the causes, and a password goes only over gRPC.
+        if (AskOverGrpc is not null && facts.Metrics.All("etcd_health_problem_info").Count > 0
+            && facts.Metrics.All("etcd_health_problem_detail_info").Count == 0)
+        {
+            return await ReadOverGrpcAsync(facts, cancellationToken) is { Problem: null, WhyUnseen: null } detailed ? detailed : facts;
+        }
         bool isFinal = !facts.Metrics.IsEmpty || facts.Problem == Refused || facts.Problem == Silence || facts.IsAnother || facts.FailsTls;
         return isFinal || !known.HasStarted || AskOverGrpc is null ? facts : await ReadOverGrpcAsync(facts, cancellationToken);
     }

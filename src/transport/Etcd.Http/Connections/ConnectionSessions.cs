@@ -29,6 +29,9 @@ public sealed class ConnectionSessions(MemoryAccountant accountant, long ownByte
     /// <summary>Its first call will name a user. That call may take the room of a connection, even if it is a stream.</summary>
     public bool ExpectsUser { get; set; }
 
+    /// <summary>A login or a call without credentials has failed on it.</summary>
+    public bool WasDenied { get; set; }
+
     /// <summary>It fitted into its user's share when it was opened, or later.</summary>
     public bool IsAdmitted { get; set; }
 

@@ -121,6 +121,15 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public void Share_WritesThatAreNotCommitted_CountAgainstTheirUser_AndHardlyAgainstAnother()
+    {
+        var room = new Room(Free: 1000, Margin: 400) { Unseen = 900 };
+
+        Assert.Equal(540, room.SeenBy(held: 900).ShareOf(held: 900));
+        Assert.Equal(495, room.SeenBy(held: 10).ShareOf(held: 10));
+    }
+
+    [Fact]
     public void Share_OfAUserThatIsOverItAtTheStart_LeavesAnEighthOfTheRoom()
     {
         var calm = new CalmShare();
@@ -225,6 +234,21 @@ public sealed class ShareTests
         Assert.Equal(7, (await renewals.ReadAsync(CancellationToken.None))!.ID);
         leaked.ForEach(static channel => channel.Dispose());
         await Wait.UntilAsync(() => ProblemsOf(server).Count == 0, "the closed connections count no more");
+    }
+
+    [Fact]
+    public async Task Connect_ClientsWithAWrongPasswordAreLeaked_OthersStillGetIn()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(static options => options with { HeapBytes = 8 << 20 });
+        var target = new GrpcTarget("127.0.0.1", server.Server.Http.BaseAddress!.Port);
+        GrpcChannel[] channels = [.. Enumerable.Range(0, 150).Select(_ => new GrpcChannel(target, new GrpcChannelOptions()))];
+        var login = new AuthenticateRequest { Name = "ann", Password = "former" };
+
+        foreach (GrpcChannel leaked in channels[1..])
+            await new ApiClient(leaked).StatusAsync(SecuredServer.Auth + "Authenticate", login);
+
+        Assert.Equal(GrpcStatus.Ok, await new ApiClient(channels[0]).StatusAsync(RangePath, Get("app/a"), server.Ann));
+        Array.ForEach(channels, static channel => channel.Dispose());
     }
 
     [Fact]

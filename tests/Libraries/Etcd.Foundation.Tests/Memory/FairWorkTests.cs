@@ -12,6 +12,20 @@ public sealed class FairWorkTests
 
     private readonly MemoryAccountant _memory = new(24 * Part);
 
+    [Theory]
+    [InlineData(0, 4)]
+    [InlineData(16 << 20, 1)]
+    public async Task LargeRequests_TheLogNeedsMoreThanItsFloor_FewerRunAtOnce(long leastLogBytes, int expected)
+    {
+        var memory = new MemoryAccountant(48 << 20) { LeastLogBytes = leastLogBytes };
+        using var end = new CancellationTokenSource();
+
+        Task<bool>[] bodies = [.. Enumerable.Range(0, 6).Select(_ => new WorkReservation(memory).TryGrowForBodyAsync(2 << 20, end.Token).AsTask())];
+
+        Assert.Equal(expected, bodies.Count(static body => body.IsCompleted));
+        await end.CancelAsync();
+    }
+
     [Fact]
     public async Task Users_TakeTurns()
     {

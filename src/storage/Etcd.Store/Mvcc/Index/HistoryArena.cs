@@ -37,9 +37,9 @@ internal sealed class HistoryArena
         Span<PastRevision> block = BlockOf(Slabs, id);
         int count = new KeyHistory(block).Count;
         Invariant.Holds(count == 0 || block[count - 1].Main <= revision.Main, $"revision {revision.Revision} is not the newest of its key");
-        if (count == block.Length)
+        if (count >= FullAt(id, block.Length))
         {
-            id = Copy(block, count + 1);
+            id = Copy(block[..count], block.Length + 1);
             block = BlockOf(Slabs, id);
         }
         block[count] = count == 0 ? revision : revision.Moved(block[count - 1].BytesUpToHere);
@@ -74,6 +74,11 @@ internal sealed class HistoryArena
         withRoom.Remove(slab.Node);
         _slabs.Free(id >> PlaceBits);
     }
+
+    /// <summary>A large block is replaced somewhere in its last quarter, by its id. Keys that are written in step would otherwise all
+    /// double in one batch, with the old blocks still in memory.</summary>
+    private static int FullAt(int id, int blockItems) =>
+        blockItems < 64 ? blockItems : blockItems - (int)((uint)id * 2654435761u / (double)uint.MaxValue * (blockItems / 4));
 
     private static Span<PastRevision> BlockOf(Slab?[] slabs, int id)
     {

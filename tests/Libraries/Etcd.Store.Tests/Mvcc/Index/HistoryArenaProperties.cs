@@ -5,6 +5,23 @@ namespace Etcd.Store.Tests.Mvcc.Index;
 
 public sealed class HistoryArenaProperties
 {
+    [Fact]
+    public void Append_ToManyKeysInStep_GrowsFewOfThemAtOnce()
+    {
+        var arena = new HistoryArena();
+        int[] ids = new int[128];
+        int mostGrown = 0;
+
+        for (long main = 1; main <= 5000; main++)
+        {
+            int[] before = ids;
+            ids = [.. ids.Select(id => arena.Append(id, new PastRevision(new Revision(main, 0), tombstone: false, bytesUpToHere: 1)))];
+            mostGrown = main < 512 ? 0 : Math.Max(mostGrown, ids.Except(before).Count());
+        }
+
+        Assert.InRange(mostGrown, 1, 16);
+    }
+
     [Theory]
     [InlineData(2, 20_000)] // Histories that are longer than a slab.
     [InlineData(300, 50)]

@@ -72,7 +72,7 @@ internal sealed class UserShares(IMember member, Rejections rejections)
         return IsAbove(member.RoomOf(Resource.Database), bytes) && IsAbove(member.RoomOf(Resource.Disk), bytes)
             && IsAbove(member.RoomOf(Resource.State), member.StateBytes + comingMemory);
 
-        static bool IsAbove(Room room, long used) => room.Free - room.Margin - room.Unseen > 2 * used;
+        static bool IsAbove(Room room, long used) => room.Free - room.Margin - room.Unseen > 2 * (used + room.Unseen);
     }
 
     /// <summary>The share must also hold the deletion of all the user's keys, which takes room until it is compacted.</summary>

@@ -142,7 +142,8 @@ internal sealed class FilePurger(
         PurgeResult result = FilePurge.Run(files, directory, kind, maxFiles, beforeClosing, keptPath);
         foreach (string path in result.Deleted)
             log.Info("purged", ("path", path));
-        if (result.BlockedBy is not null)
+        // A short disk asks for fewer segments than the log may need, twice a second.
+        if (result.BlockedBy is not null && (kind != PurgeKind.Segments || maxFiles == options.MaxWalFiles))
             log.Warn("failed to lock file", ("path", result.BlockedBy));
         return result.Deleted;
     }

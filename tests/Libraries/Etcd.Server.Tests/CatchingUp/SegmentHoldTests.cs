@@ -43,6 +43,25 @@ public sealed class SegmentHoldTests : IDisposable
             At(ProgressState.Snapshot, 0, next: 7)));
 
     [Fact]
+    public async Task Disk_HasNoRoomForTwoSegments_KeepsFewerThanItIsToldTo()
+    {
+        var options = new MemberOptions { DataDirectory = "/data", WalDirectory = "/wal", MaxWalFiles = 7 };
+        foreach (string folder in (string[])[options.DataDirectory, options.MemberDirectory, options.SnapDirectory])
+            _disk.CreateDirectory(folder);
+        var hold = new SegmentHold(_log.Index, new CatchUpCosts(static () => 100_000, options), isOn: false);
+        _log.ReleaseLockTo(10);
+        var end = new MemberEnd(Logger.None);
+        using var purger = new FilePurger(_disk, _log, 0, hold, options, end, TimeProvider.System, Logger.None, CancellationToken.None);
+        purger.Start();
+        Assert.Equal(7, _disk.List("/wal").Count(static name => name.EndsWith(".wal", StringComparison.Ordinal)));
+
+        _disk.ReportedFreeBytes = options.WalSegmentBytes;
+        purger.LookAtRoom();
+
+        await Wait.UntilAsync(() => _disk.List("/wal").Count(static name => name.EndsWith(".wal", StringComparison.Ordinal)) <= 3);
+    }
+
+    [Fact]
     public async Task Disk_FillsBetweenTwoPurges_GetsTheKeptSegmentsBack()
     {
         var options = new MemberOptions { DataDirectory = "/data", WalDirectory = "/wal", MaxWalFiles = 1 };

@@ -92,6 +92,21 @@ public sealed partial class DuTests(RealEtcdFixture fixture) : IDisposable
     }
 
     [Fact]
+    public async Task Doctor_WithAPassword_NamesThePrefixThatIsNearItsQuota()
+    {
+        string limits = _members.Folder.Combine("limits.yaml");
+        await File.WriteAllTextAsync(limits, "- prefix: /app/\n  quota-keys: 1\n", TestContext.Current.CancellationToken);
+        string url = await StartAsync($"--limits-file={limits}");
+        foreach (string command in (string[])["put /app/k v", "user add root:pw", "user grant-role root root", "auth enable"])
+            await RunAsync(url, command.Split(' '));
+
+        string said = (await Tool.RunAsync("doctor", "--endpoints", url, "--user=root:pw")).Output;
+
+        Assert.Contains("prefix /app/ has 1 keys and may have 1", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("members differ", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task CompactionNow_GoServer_CompactsTheNewestRevisionOnce()
     {
         await using RealEtcd server = await RealEtcd.StartAsync();

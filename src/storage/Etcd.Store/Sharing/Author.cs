@@ -37,6 +37,6 @@ public sealed class Author
         double part = Math.Clamp(Volatile.Read(ref _bytes) / Math.Max(all.Bytes, 1.0), 0, 1);
         return new KeySizes(
             (long)(all.Keys * part), (long)(all.LiveBytes * part), (long)(all.HistoryBytes * part),
-            Math.Min(all.MemoryBytes, Volatile.Read(ref _memoryBytes)));
+            Math.Min(all.MemoryBytes, Math.Max(Volatile.Read(ref _memoryBytes), 0)));
     }
 }

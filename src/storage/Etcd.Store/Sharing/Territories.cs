@@ -92,5 +92,15 @@ internal sealed class Territory(byte[] key, byte[] rangeEnd)
     public KeySizes WholeSizeIn(MvccStore store) => store.SizeOf(key, rangeEnd);
 
     /// <summary>What its keys take, without those of the territories inside it.</summary>
-    public KeySizes SizeIn(MvccStore store) => Inner.Aggregate(WholeSizeIn(store), (rest, inner) => rest - inner.WholeSizeIn(store));
+    public KeySizes SizeIn(MvccStore store)
+    {
+        (KeySizes rest, byte[] counted) = (WholeSizeIn(store), key);
+        // They are in order, and one may begin before the last has ended.
+        foreach (Territory inner in Inner)
+        {
+            rest -= store.SizeOf(inner.Contains(counted) ? counted : inner.Key, inner.RangeEnd);
+            counted = inner.RangeEnd;
+        }
+        return rest;
+    }
 }

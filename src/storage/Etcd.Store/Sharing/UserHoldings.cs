@@ -47,6 +47,8 @@ public sealed class UserHoldings
             held += author.IsGuest ? territory.WholeSizeIn(_store) : territory.SizeIn(_store);
             hasOtherWriters |= territory.HasOtherWriters;
         }
+        // The sums are of several moments, so a write between them can make the rest of a range negative.
+        held = held is { Keys: >= 0, LiveBytes: >= 0, HistoryBytes: >= 0, MemoryBytes: >= 0 } ? held : default;
         held = hasOtherWriters ? author.PartOf(held) : held;
         return held with { MemoryBytes = held.MemoryBytes + (author.Leases * Lessor.LeaseBytes) };
     }

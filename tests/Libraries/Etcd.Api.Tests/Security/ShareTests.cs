@@ -152,6 +152,24 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public async Task Holdings_TwoInnerRangesOverlap_CountTheirCommonKeysOnce()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync();
+        Token wide = await AddWriterAsync(server, "wide", "w/");
+        foreach ((string user, string key, string end) in new[] { ("left", "w/a", "w/n"), ("right", "w/k", "w/t") })
+        {
+            await server.AddUserAsync(user, role: user);
+            var range = new Permission { PermType = Permission.Types.Type.Write, Key = Bytes(key), RangeEnd = Bytes(end) };
+            await server.ManageAsync("RoleGrantPermission", new AuthRoleGrantPermissionRequest { Name = user, Perm = range });
+        }
+
+        await server.Client.StatusAsync(PutPath, Put("w/m", s_value), server.Root);
+        await server.Client.StatusAsync(PutPath, Put("w/z"), wide);
+
+        Assert.Equal(server.Server.Member.Kv.SizeOf("w/z"u8, []), server.Server.Member.Holdings.Of("wide"));
+    }
+
+    [Fact]
     public async Task Put_TheOnlyApplication_MayFillTheDatabase()
     {
         await using SecuredServer server = await SecuredServer.StartAsync(WithQuota);

@@ -46,7 +46,8 @@ internal sealed record RestoredModel(KeySpace Keys, Access Access, Alarms Alarms
                 && (promise.MemberId is null ? revision == promise.Revision : revision >= promise.Revision))
             .DefaultIfEmpty(lost.Rights.Newest).Distinct()];
         IEnumerable<Access> withRemovals = promised.Where(_ => lost.Plan.IsManaged).SelectMany(then => lost.Rights.States.Distinct()
-            .Where(later => later.Revision > then.Revision).Select(later => WithLaterRemovals(then, later, restored)));
+            .Where(later => later.Revision > then.Revision).Select(later => WithLaterRemovals(then, later, restored)))
+            .Select(one => WithNewMembers(one, restored) with { Revision = one.Revision });
         return promised.LastOrDefault(access => IsSame(access, restored))
             ?? withRemovals.Concat(promised.Select(then => WithNewMembers(then, restored))).FirstOrDefault(one => IsSame(one, restored));
     }

@@ -100,13 +100,15 @@ internal sealed class BalancedConnection : IConnection
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
                     if (!options.IsRepeatable && _pool.Cluster.IsInDoubt(endpoint))
                     {
-                        await IdentifyAsync(endpoint, attempt, cancellationToken).ConfigureAwait(false);
+                        await IdentifyAsync(endpoint, attempt, attempts, cancellationToken).ConfigureAwait(false);
                         attempt = attempt with { Timeout = attempts.RemainingTime() };
                     }
                     isSent = true;
                     UnaryCall<TResponse> call = Begin(endpoint, method, request, attempt, cancellationToken);
                     await call.Ended;
-                    return Finish(endpoint, call, cancellationToken);
+                    TResponse response = Finish(endpoint, call, cancellationToken);
+                    await _pool.Cluster.CheckAsync(endpoint, response, attempts.Token).ConfigureAwait(false);
+                    return response;
                 }
                 catch (NoConnectionException problem)
                 {
@@ -140,6 +142,8 @@ internal sealed class BalancedConnection : IConnection
                     // An expired token is routine and costs no pause.
                     if (!needsToken || attempts.Count > 1)
                         await attempts.PauseAsync(RetryPolicy.PauseAfter(attempts.Count - 1, _pool.Count)).ConfigureAwait(false);
+                    if (needsToken && HasCredentials && endpoint is { ClusterId: 0 } && Seen.ClusterId != 0)
+                        await IdentifyByLoginAsync(endpoint, attempts).ConfigureAwait(false);
                     if (needsToken)
                         await FetchTokenAsync(token, attempts, cancellationToken).ConfigureAwait(false);
                 }
@@ -206,32 +210,41 @@ internal sealed class BalancedConnection : IConnection
         return call;
     }
 
-    private TResponse Finish<TResponse>(Endpoint endpoint, UnaryCall<TResponse> call, CancellationToken cancellationToken)
+    private static TResponse Finish<TResponse>(Endpoint endpoint, UnaryCall<TResponse> call, CancellationToken cancellationToken)
         where TResponse : class, IMessage<TResponse>
     {
         endpoint.Silence.CallEnded();
         TResponse response = call.Finish(cancellationToken);
         endpoint.Silence.ReportResponse();
         endpoint.ReportReachable();
-        _pool.Cluster.Check(endpoint, response);
         return response;
     }
 
     /// <summary>Asks for the cluster's id before a write. The list of members needs neither a quorum nor a right to any key.</summary>
     /// <exception cref="RpcException">It is another cluster's, or the member does not serve.</exception>
-    private async Task IdentifyAsync(Endpoint endpoint, CallOptions options, CancellationToken cancellationToken)
+    private async Task IdentifyAsync(Endpoint endpoint, CallOptions options, CallAttempts attempts, CancellationToken cancellationToken)
     {
         UnaryCall<MemberListResponse> call = Begin(endpoint, ClusterMethods.MemberList, new(), options, cancellationToken);
         await call.Ended;
         try
         {
-            Finish(endpoint, call, cancellationToken);
+            await _pool.Cluster.CheckAsync(endpoint, Finish(endpoint, call, cancellationToken), attempts.Token).ConfigureAwait(false);
         }
         catch (RpcException problem) when (RetryPolicy.IsAnswer(problem) && !RetryPolicy.IsTemporary(problem.Status.Code))
         {
             return; // A member that rejects this caller rejects the write too, and with the error that the caller needs.
         }
         endpoint.AnsweredOn = endpoint.Channel.Connections;
+    }
+
+    /// <summary>A member of another cluster rejects every token, and so would never show its cluster's id.</summary>
+    /// <exception cref="RpcException">It is another cluster's.</exception>
+    private async Task IdentifyByLoginAsync(Endpoint endpoint, CallAttempts attempts)
+    {
+        Task<MemberListResponse?> question = endpoint.Question.AskAsync();
+        await ((Task)question).WaitAsync(attempts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (question.IsCompleted)
+            await _pool.Cluster.CheckAsync(endpoint, await question.ConfigureAwait(false), attempts.Token).ConfigureAwait(false);
     }
 
     /// <summary>A login needs a quorum and takes time, so calls that need no quorum, and lease renewals, keep a token that is only in
@@ -280,7 +293,7 @@ internal sealed class BalancedConnection : IConnection
         return usual.Get(TokenKey) == token ? usual : _usualHeaders = NewHeaders(fromCaller: null, token);
     }
 
-    private static Metadata NewHeaders(Metadata? fromCaller, string? token)
+    public static Metadata NewHeaders(Metadata? fromCaller, string? token)
     {
         var headers = new Metadata { { ApiVersionKey, ApiVersion } };
         if (token is not null)

@@ -29,6 +29,7 @@ internal sealed class Endpoint : IDisposable
         (Text, _options, _time) = (text, options, time);
         _address = EndpointAddress.Parse(text);
         Channel = NewChannel();
+        Question = new ClusterQuestion(Channel, options);
         Silence = new SilenceWatch(this, pool, movesCalls: options.KeepAliveTime > TimeSpan.Zero, time);
     }
 
@@ -38,6 +39,8 @@ internal sealed class Endpoint : IDisposable
     public GrpcChannel Channel { get; }
 
     public SilenceWatch Silence { get; }
+
+    public ClusterQuestion Question { get; }
 
     /// <summary>Why the last attempt to connect failed; null if it succeeded.</summary>
     public NoConnectionException? Problem { get; private set; }

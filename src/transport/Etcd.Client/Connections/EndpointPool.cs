@@ -20,11 +20,12 @@ internal sealed class EndpointPool : IDisposable
             throw new FormatException("etcdclient: no available endpoints");
         _options = options;
         _time = time;
+        Cluster = new ClusterIdCheck(this);
         _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, this, time))];
         _known = [.. _endpoints];
     }
 
-    public ClusterIdCheck Cluster { get; } = new();
+    public ClusterIdCheck Cluster { get; }
 
     public int Count => _endpoints.Length;
 

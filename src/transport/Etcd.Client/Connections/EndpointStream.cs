@@ -43,7 +43,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
         {
             TResponse? response = await stream.ReadAsync(cancellationToken).ConfigureAwait(false);
             endpoint.Silence.ReportResponse();
-            pool.Cluster.Check(endpoint, response);
+            await pool.Cluster.CheckAsync(endpoint, response, cancellationToken).ConfigureAwait(false);
             return response;
         }
         catch (RpcException problem)

@@ -77,15 +77,7 @@ public sealed class ClusterFaultTests
     private static async Task<EtcdTestServer> StartAsync(int members)
     {
         EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Members = members }, Cancellation);
-        using EtcdClient client = etcd.CreateClient();
-        foreach (string name in (string[])["root", "writer"])
-        {
-            await client.Auth.RoleAddAsync(name, Cancellation);
-            await client.Auth.UserAddAsync(name, "secret", Cancellation);
-            await client.Auth.UserGrantRoleAsync(name, name, Cancellation);
-        }
-        await client.Auth.RoleGrantPermissionAsync("writer", Permission.Types.Type.Write, "allowed", Cancellation);
-        await client.Auth.EnableAsync(Cancellation);
+        await etcd.EnableAuthenticationAsync(("writer", Permission.Types.Type.Write, KeyRange.One("allowed")));
         return etcd;
     }
 }

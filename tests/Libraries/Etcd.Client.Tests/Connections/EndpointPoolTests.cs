@@ -29,15 +29,17 @@ public sealed class EndpointPoolTests : IDisposable
     public async Task Identity_ClusterWasReplaced_IsReportedOnce()
     {
         Endpoint first = await NextAsync(), second = await NextAsync();
-        Answer(first, 1);
-        Answer(second, 1);
+        await AnswerAsync(first, 1);
+        await AnswerAsync(second, 1);
 
-        Assert.Contains("was replaced", Assert.Throws<RpcException>(() => Answer(second, 2)).Message, StringComparison.Ordinal);
+        RpcException problem = await Assert.ThrowsAsync<RpcException>(() => AnswerAsync(second, 2));
 
-        Answer(first, 2);
-        Answer(second, 2);
+        Assert.Contains("was replaced", problem.Message, StringComparison.Ordinal);
+        await AnswerAsync(first, 2);
+        await AnswerAsync(second, 2);
 
-        void Answer(Endpoint from, ulong cluster) => _pool.Cluster.Check(from, new PutResponse { Header = new ResponseHeader { ClusterId = cluster } });
+        Task AnswerAsync(Endpoint from, ulong cluster) => _pool.Cluster.CheckAsync(
+            from, new PutResponse { Header = new ResponseHeader { ClusterId = cluster } }, CancellationToken.None).AsTask();
     }
 
     public void Dispose() => _pool.Dispose();

@@ -93,6 +93,7 @@ internal sealed record ClientSettings
                 DialTimeout = TimeLimits.OfConnection(DialTimeout, CommandTimeout),
                 HeadStart = TimeLimits.OfHeadStart(CommandTimeout),
                 LoginTimeout = LoginTimeout,
+                NamesDeniedKeys = false,
                 KeepAliveTime = KeepAliveTime,
                 KeepAliveTimeout = KeepAliveTimeout,
                 RequestTimeout = CommandTimeout,

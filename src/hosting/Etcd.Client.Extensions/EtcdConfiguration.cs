@@ -29,6 +29,6 @@ public static class EtcdConfigurationExtensions
         : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder) =>
-            new EtcdConfigurationProvider(new EtcdClient(options), prefix, isOptional, log);
+            new EtcdConfigurationProvider(new EtcdClient(options with { Logger = options.Logger ?? log }), prefix, isOptional, log);
     }
 }

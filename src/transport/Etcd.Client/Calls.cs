@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Etcd.Client.Connections;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
+using Etcd.Protocol.Errors;
 using Google.Protobuf;
 
 namespace Etcd.Client;
@@ -33,7 +34,7 @@ internal static class Calls
         }
         catch (RpcException problem)
         {
-            throw new EtcdClientException(problem.Status, problem);
+            throw Translate(problem, invoker as IConnection, request);
         }
         catch (NoConnectionException problem)
         {
@@ -61,8 +62,20 @@ internal static class Calls
         {
             // The server has already ended the call. The next read returns its reason.
         }
-        while (await ReadAsync(call, cancellationToken).ConfigureAwait(false) is { } response)
+        while (await ReadAsync().ConfigureAwait(false) is { } response)
             yield return response;
+
+        async ValueTask<TResponse?> ReadAsync()
+        {
+            try
+            {
+                return await call.ReadAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (RpcException problem)
+            {
+                throw Translate(problem, connection, request);
+            }
+        }
     }
 
     public static async Task<IStreamCall<TRequest, TResponse>> OpenAsync<TRequest, TResponse>(
@@ -84,20 +97,6 @@ internal static class Calls
         }
     }
 
-    public static async ValueTask<TResponse?> ReadAsync<TRequest, TResponse>(IStreamCall<TRequest, TResponse> call, CancellationToken cancellationToken)
-        where TRequest : IMessage
-        where TResponse : class, IMessage<TResponse>
-    {
-        try
-        {
-            return await call.ReadAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (RpcException problem)
-        {
-            throw new EtcdClientException(problem.Status, problem);
-        }
-    }
-
     public static async Task TranslateAsync(Task call)
     {
         try
@@ -109,4 +108,8 @@ internal static class Calls
             throw new EtcdClientException(problem.Status, problem);
         }
     }
+
+    private static EtcdClientException Translate(RpcException problem, IConnection? connection, IMessage request) => new(
+        problem.Status, problem,
+        KnownErrors.Matches(problem.Status.Message, EtcdError.PermissionDenied) ? connection?.NameKeys(request) : null);
 }

@@ -1,3 +1,6 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Etcd.Certificates.Names;
 using Etcd.Client.Connections;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Rpc;
@@ -10,12 +13,11 @@ namespace Etcd.Client;
 public sealed class EtcdClient : IEtcdClient, IDisposable
 {
     private readonly IConnection _connection;
+    private readonly EtcdClientOptions? _options;
 
     /// <exception cref="FormatException">An endpoint is not an address, or there are no endpoints.</exception>
     public EtcdClient(EtcdClientOptions options)
-        : this(new BalancedConnection(options, TimeProvider.System))
-    {
-    }
+        : this(Connect(options)) => _options = options;
 
     /// <summary>A client with the default options, or with those of a connection string.</summary>
     /// <param name="endpoints">See <see cref="EtcdClientOptions.Endpoints"/>; or one text for <see cref="EtcdClientOptions.Parse"/>.</param>
@@ -54,8 +56,8 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
     public MaintenanceClient Maintenance { get; }
 
     /// <summary>Calls any method of any gRPC service, on the same connections and with the same rules for retries.</summary>
-    /// <remarks>Errors are <see cref="Etcd.Grpc.RpcException"/> here.</remarks>
-    public ICallInvoker Invoker => _connection;
+    /// <remarks>Errors are <see cref="Etcd.Grpc.RpcException"/> here, and <see cref="EtcdClientOptions.Prefix"/> does not apply.</remarks>
+    public ICallInvoker Invoker => _connection.WithoutPrefix;
 
     /// <summary>The members this client talks to.</summary>
     public IReadOnlyList<string> Endpoints => _connection.Endpoints;
@@ -63,6 +65,8 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
     IKvClient IEtcdClient.Kv => Kv;
 
     ILeaseClient IEtcdClient.Lease => Lease;
+
+    internal string Prefix => _options?.Prefix ?? "";
 
     internal bool HasCredentials => _connection.HasCredentials;
 
@@ -106,6 +110,7 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
         Calls.TranslateAsync(_connection.EnsureTokenAsync(cancellationToken));
 
     /// <summary>Replaces the members by those the cluster lists.</summary>
+    /// <remarks>Unlike <see cref="EtcdClientOptions.AutoSyncInterval"/>, it does not check that the client can reach them.</remarks>
     public async Task SyncEndpointsAsync(CancellationToken cancellationToken = default)
     {
         MemberListResponse members = await Cluster.ListAsync(isSerializable: false, cancellationToken).ConfigureAwait(false);
@@ -116,4 +121,23 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
     }
 
     public void Dispose() => _connection.Dispose();
+
+    /// <summary>The user that the credentials or the certificate name; null if there is none, or a supplied token names it.</summary>
+    internal string? FindUserName()
+    {
+        if (_options is not { AuthToken: null })
+            return null;
+        X509Certificate2? certificate = _options.Tls?.ClientCertificateContext?.TargetCertificate
+            ?? _options.Tls?.ClientCertificates?.OfType<X509Certificate2>().FirstOrDefault();
+        return _options.Credentials?.UserName
+            ?? (certificate is null ? null : DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData));
+    }
+
+    private static IConnection Connect(EtcdClientOptions options)
+    {
+        var connection = new BalancedConnection(options, TimeProvider.System);
+        return string.IsNullOrEmpty(options.Prefix)
+            ? connection
+            : new PrefixedConnection(connection, new KeySpace(Encoding.UTF8.GetBytes(options.Prefix)));
+    }
 }

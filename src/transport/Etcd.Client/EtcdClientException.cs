@@ -8,13 +8,20 @@ namespace Etcd.Client;
 /// <summary>A call that the server refused or that never got an answer.</summary>
 /// <remarks><see cref="Exception.Message"/> is what Go's client prints: etcd's own text for an error etcd has a name for,
 /// otherwise <c>rpc error: code = … desc = …</c>. Where no server has answered, it goes on with the endpoint, the step and the cause:
-/// <c>context deadline exceeded (code = DeadlineExceeded): 127.0.0.1:2379: connect: connection refused</c>.</remarks>
+/// <c>context deadline exceeded (code = DeadlineExceeded): 127.0.0.1:2379: connect: connection refused</c>. A permission error goes on with
+/// the keys of the request: <c>etcdserver: permission denied: key "/app/color"</c>.</remarks>
 public class EtcdClientException : Exception
 {
     private readonly string? _cause;
 
     public EtcdClientException(GrpcStatus status, Exception? innerException = null)
-        : base(innerException?.InnerException is StuckCall stuck ? Text(status, stuck) : KnownErrors.Contains(status.Message) ? status.Message : Text(status), innerException)
+        : this(status, innerException, deniedKeys: null)
+    {
+    }
+
+    /// <param name="deniedKeys">For a permission error: the keys of the request, with which the message ends.</param>
+    internal EtcdClientException(GrpcStatus status, Exception? innerException, string? deniedKeys)
+        : base(TextOf(status, innerException) + (deniedKeys is null ? "" : $": {deniedKeys}"), innerException)
     {
         Code = status.Code;
         Description = status.Message;
@@ -82,6 +89,11 @@ public class EtcdClientException : Exception
         StatusCode.FailedPrecondition => status.Message.StartsWith(ClusterIdCheck.Mismatch, StringComparison.Ordinal),
         _ => false,
     };
+
+    private static string TextOf(GrpcStatus status, Exception? cause) =>
+        cause?.InnerException is StuckCall stuck ? Text(status, stuck)
+        : KnownErrors.Contains(status.Message) ? status.Message
+        : Text(status);
 
     private static string Text(in GrpcStatus status, StuckCall stuck) =>
         $"{(status.Code == StatusCode.DeadlineExceeded ? status.Message : "connection error")} (code = {StatusCodeText.Name(status.Code)}): {stuck.Message}";

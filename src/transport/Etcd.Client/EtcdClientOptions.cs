@@ -3,6 +3,7 @@ using System.Net.Security;
 using Etcd.Client.Connections;
 using Etcd.Grpc.Client;
 using Grpc.Core.Interceptors;
+using Microsoft.Extensions.Logging;
 
 namespace Etcd.Client;
 
@@ -13,6 +14,22 @@ public sealed record EtcdClientOptions
 
     /// <summary>The members: <c>host:port</c>, <c>http://…</c>, <c>https://…</c>, <c>unix:path</c> or <c>unixs:path</c>.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
+
+    /// <summary>Is put before every key that the client sends, and removed from every key that it returns. Empty: none.</summary>
+    /// <remarks>It applies to keys, transactions, watches, locks and elections, and hides all other keys. The permissions of roles, and
+    /// calls through <see cref="EtcdClient.Invoker"/>, have whole keys. Revisions and lease IDs are the cluster's.</remarks>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>How often the client reads the member list, from its creation on, and adapts its endpoints. Null or zero: never.</summary>
+    /// <remarks>It adds a voting member's URL once that has responded for the same cluster. It drops an endpoint that neither responds nor
+    /// is a member's URL, and goes on trying those of <see cref="Endpoints"/>.</remarks>
+    public TimeSpan? AutoSyncInterval { get; init; }
+
+    /// <summary>Gets a warning when an endpoint is lost, and a line when it responds again or the endpoints change. Null: no log.</summary>
+    public ILogger? Logger { get; init; }
+
+    /// <summary>False: a permission error has only the server's text, as Go's client prints it.</summary>
+    internal bool NamesDeniedKeys { get; init; } = true;
 
     /// <summary>TLS for <c>https</c> and <c>unixs</c> endpoints, and for those without a scheme; null: endpoints without a scheme use clear
     /// text.</summary>
@@ -28,7 +45,8 @@ public sealed record EtcdClientOptions
 
     /// <summary>Reads options from a text such as <c>etcd://user:password@m1:2379,m2:2379?ca=ca.pem&amp;timeout=5s</c>.</summary>
     /// <param name="connectionString">After the question mark, <c>ca</c>, <c>cert</c> and <c>key</c> are the files of <see cref="UseTls"/>,
-    /// <c>key-password-file</c> is <see cref="KeyPasswordFile"/>,
+    /// <c>key-password-file</c> is <see cref="KeyPasswordFile"/>, <c>prefix</c> is <see cref="Prefix"/>,
+    /// <c>auto-sync</c> is <see cref="AutoSyncInterval"/>,
     /// <c>tls=true</c> uses TLS without them, and <c>timeout</c> is <see cref="RequestTimeout"/>. Special characters are escaped as in URLs.</param>
     /// <exception cref="FormatException">The text does not have this form.</exception>
     /// <inheritdoc cref="UseTls" path="/exception"/>

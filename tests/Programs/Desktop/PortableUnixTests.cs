@@ -1,5 +1,9 @@
 using System.Globalization;
+using Desktop.Guide;
 using Etcd.TestKit;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Desktop;
 
@@ -8,6 +12,30 @@ public sealed class PortableUnixTests(StandIn unix) : SystemTests(unix), IClassF
     [Fact]
     public void TestsOfTheTestServer_WithTheFrameworksTls_Pass() =>
         Assert.Matches(@"Total: [1-9]\d*, Errors: 0, Failed: 0, Skipped: 0", RunTests("Testing"));
+
+    /// <summary>The command and the connection string are those that the guide prints.</summary>
+    [Fact]
+    public async Task Examples_OfTheGuide_RunAsTheRecommendedClient_WhichIsUnhealthyWithoutItsPrefix()
+    {
+        string[] guide = File.ReadAllLines(Path.Combine(Golden.Root, "../../docs/start/dotnet.md"));
+        string Printed(string start) => guide.Single(line => line.StartsWith(start, StringComparison.Ordinal));
+        using var folder = new TempDirectory();
+        using var member = new InitializedMember(folder);
+        member.Etcdctl(Printed("etcdctl client add app --prefix /app/").Split(' ')[1..]).Succeeded();
+        string connection = Printed("etcd://").Replace("m1:2379,m2:2379", member.Endpoint, StringComparison.Ordinal)
+            .Replace("=app/", $"={Uri.EscapeDataString(folder.Path)}/app/", StringComparison.Ordinal);
+
+        RunExamples(GuideProgram.Build(Machine.NewFolder(), hasTls: true), connection);
+
+        IServiceCollection services = new ServiceCollection().AddLogging().AddEtcdCache()
+            .AddSingleton<IConfiguration>(
+                new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionStrings:store", connection)]).Build())
+            .AddEtcdClient("store", static options => options with { Prefix = "" });
+        await using ServiceProvider provider = services.AddHealthChecks().AddEtcd(timeout: Wait.Limit).Services.BuildServiceProvider();
+        HealthReport report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, report.Status);
+        Assert.Contains("no permission for the prefix \"cache/\"", report.Entries["etcd"].Description, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task SlowReports_ThatNobodyReads_EndTheirCommands()

@@ -27,16 +27,7 @@ public abstract class SystemTests(StandIn system)
         Assert.Matches(@"Total: [1-9]\d+, Errors: 0, Failed: 0", RunTests(project, filter));
 
     [Fact]
-    public void Examples_OfTheGuide_Run()
-    {
-        string program = GuideProgram.Build(system.NewFolder(), system.HasTls);
-        ToolResult result;
-        lock (s_usualPorts)
-            result = system.Run(program);
-
-        Assert.True(result.ExitCode == 0, result.Output + result.Error);
-        Assert.EndsWith($"{GuideFragment.ReadAll().Count} examples ran", result.Output.Trim(), StringComparison.Ordinal);
-    }
+    public void Examples_OfTheGuide_Run() => RunExamples(GuideProgram.Build(system.NewFolder(), system.HasTls));
 
     [Fact]
     public async Task ThreeMembers_KeepTheirData_ThroughAKillADefragmentationAndARestore_AndGoOpensIt()
@@ -192,6 +183,16 @@ public abstract class SystemTests(StandIn system)
     {
         for (int key = 0; key < Keys; key++)
             Assert.Equal(value + s_padding, await member.CallAsync((client, token) => client.Kv.GetStringAsync($"k{key}", token)));
+    }
+
+    private protected void RunExamples(string program, params string[] arguments)
+    {
+        ToolResult result;
+        lock (s_usualPorts)
+            result = system.Run(program, arguments);
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        Assert.EndsWith($"{GuideFragment.ReadAll().Count} examples ran", result.Output.Trim(), StringComparison.Ordinal);
     }
 
     /// <returns>The report.</returns>

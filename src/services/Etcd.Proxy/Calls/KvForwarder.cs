@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Client;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;

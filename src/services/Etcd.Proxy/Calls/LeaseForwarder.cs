@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Etcd.Client;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Grpc.Server;
@@ -41,9 +42,7 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
         if (keys is null)
             return await upstream.PassAsync(call, isRepeatable: true);
         var response = LeaseTimeToLiveResponse.Parser.ParseFrom((await upstream.AskAsync(call.Method.Path, call.Message, call, isRepeatable: true)).Span);
-        ByteString[] own = [.. response.Keys.Select(keys.Outer).OfType<ByteString>()];
-        response.Keys.Clear();
-        response.Keys.AddRange(own);
+        keys.Leave(response);
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }

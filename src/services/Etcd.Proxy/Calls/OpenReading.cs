@@ -1,3 +1,4 @@
+using Etcd.Client;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Rpc;

@@ -19,6 +19,7 @@ internal sealed class BalancedConnection : IConnection
     private readonly EndpointPool _pool;
     private readonly TokenSource _tokens;
     private readonly Dictionary<string, BalancedConnection> _pinned = [];
+    private readonly CancellationTokenSource _disposal = new();
     private Metadata _usualHeaders = NewHeaders(fromCaller: null, token: null);
     private long _failedOpenings;
     private bool _isDisposed;
@@ -26,6 +27,11 @@ internal sealed class BalancedConnection : IConnection
     public BalancedConnection(EtcdClientOptions options, TimeProvider time)
         : this(options, time, new TokenSource(options))
     {
+        if (options.AutoSyncInterval is not { Ticks: > 0 } interval)
+            return;
+        // The loop outlives this call, and must not keep its caller's request or trace.
+        ThreadPool.UnsafeQueueUserWorkItem(
+            sync => _ = sync.RunAsync(interval, time, _disposal.Token), new MemberSync(_pool, options), preferLocal: false);
     }
 
     private BalancedConnection(EtcdClientOptions options, TimeProvider time, TokenSource tokens)
@@ -50,7 +56,9 @@ internal sealed class BalancedConnection : IConnection
 
     public long FailedOpenings => Volatile.Read(ref _failedOpenings);
 
-    public ICallInvoker For(string endpoint)
+    public string? NameKeys(IMessage request) => _options.NamesDeniedKeys ? RequestKeys.Name(request) : null;
+
+    public IConnection For(string endpoint)
     {
         if (_pool.Count == 1 && _pool.Texts[0] == endpoint)
             return this;
@@ -125,6 +133,7 @@ internal sealed class BalancedConnection : IConnection
                 {
                     GrpcStatus status = problem.Status;
                     endpoint?.ReportError(status.Code);
+                    endpoint?.Log?.ReportError(problem);
                     if (status.Code == StatusCode.DeadlineExceeded && attempts.IsExpired)
                         throw attempts.DeadlineExceeded(Reason(endpoint, outage));
                     problem.Endpoint ??= endpoint?.Text;
@@ -197,6 +206,7 @@ internal sealed class BalancedConnection : IConnection
                 pinned.Dispose();
         }
         _pool.Dispose();
+        _disposal.Cancel();
     }
 
     private static UnaryCall<TResponse> Begin<TRequest, TResponse>(

@@ -28,6 +28,7 @@ internal sealed class Endpoint : IDisposable
     {
         (Text, _options, _time) = (text, options, time);
         _address = EndpointAddress.Parse(text);
+        Log = options.Logger is { } log ? new ConnectionLog(log, text, pool) : null;
         Channel = NewChannel();
         Question = new ClusterQuestion(Channel, options);
         Silence = new SilenceWatch(this, pool, movesCalls: options.KeepAliveTime > TimeSpan.Zero, time);
@@ -41,6 +42,9 @@ internal sealed class Endpoint : IDisposable
     public SilenceWatch Silence { get; }
 
     public ClusterQuestion Question { get; }
+
+    /// <summary>Null if the client has no logger.</summary>
+    public ConnectionLog? Log { get; }
 
     /// <summary>Why the last attempt to connect failed; null if it succeeded.</summary>
     public NoConnectionException? Problem { get; private set; }
@@ -65,7 +69,7 @@ internal sealed class Endpoint : IDisposable
         RefreshTls = _options.TlsRefresh is var (settings, refresh) && ReferenceEquals(settings, _options.Tls) ? refresh : null,
         Proxy = _options.Proxy,
         ConnectTimeout = _options.DialTimeout,
-        WaitsForServer = _options.Endpoints.Count > 1,
+        WaitsForServer = _options.Endpoints.Count > 1 || _options.AutoSyncInterval > TimeSpan.Zero,
         KeepAliveTime = _options.KeepAliveTime,
         KeepAliveTimeout = _options.KeepAliveTimeout,
         PingsWhenIdle = _options.PingsWhenIdle,
@@ -110,6 +114,7 @@ internal sealed class Endpoint : IDisposable
     public void ReportUnreachable(NoConnectionException problem)
     {
         Avoid(s_timeAvoided);
+        Log?.ReportLoss($"{problem.Step}: {problem.Cause}");
         lock (_lock)
         {
             Problem = problem;

@@ -125,12 +125,20 @@ internal sealed class EndpointPool : IDisposable
     public void Replace(IReadOnlyList<string> texts)
     {
         EtcdClientOptions options = _options with { Endpoints = texts };
+        Volatile.Write(ref _endpoints, [.. texts.Distinct().Select(text => Find(text, options))]);
+    }
+
+    /// <summary>The endpoint of an address, whether or not it gets calls.</summary>
+    public Endpoint Find(string text) => Find(text, _options);
+
+    private Endpoint Find(string text, EtcdClientOptions options)
+    {
         lock (_known)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(EtcdClient));
-            foreach (string text in texts.Except([.. _known.Select(static endpoint => endpoint.Text)], StringComparer.Ordinal))
-                _known.Add(new Endpoint(text, options, this, _time));
-            Volatile.Write(ref _endpoints, [.. texts.Distinct().Select(text => _known.First(endpoint => endpoint.Text == text))]);
+            if (_known.Find(endpoint => endpoint.Text == text) is not { } found)
+                _known.Add(found = new Endpoint(text, options, this, _time));
+            return found;
         }
     }
 

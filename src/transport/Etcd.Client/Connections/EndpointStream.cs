@@ -8,13 +8,12 @@ namespace Etcd.Client.Connections;
 /// <remarks>Some servers, such as one that speaks another protocol, accept the connection and fail the first read. The pool learns of it here,
 /// so that the next attempt goes to another member.</remarks>
 internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, TResponse> stream, Endpoint endpoint, EndpointPool pool)
-    : IStreamCall<TRequest, TResponse>
+    : IStreamCall<TRequest, TResponse>, IMemberStream
     where TRequest : IMessage
     where TResponse : class, IMessage<TResponse>
 {
     private int _isDisposed;
 
-    /// <summary>Calls to this stream's member have failed a moment ago, and those to some other member have not.</summary>
     public bool HasBetterMember => endpoint.IsAvoided && !pool.AreAllAvoided;
 
     public async ValueTask WriteAsync(TRequest message, CancellationToken cancellationToken)
@@ -49,6 +48,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
         catch (RpcException problem)
         {
             endpoint.ReportError(problem.Status.Code);
+            endpoint.Log?.ReportError(problem);
             problem.Endpoint ??= endpoint.Text;
             throw;
         }

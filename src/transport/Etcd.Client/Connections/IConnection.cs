@@ -1,4 +1,5 @@
 using Etcd.Grpc.Client;
+using Google.Protobuf;
 
 namespace Etcd.Client.Connections;
 
@@ -27,8 +28,14 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <summary>How often a stream has found no connection.</summary>
     long FailedOpenings { get; }
 
+    /// <summary>The same connection, for whole keys.</summary>
+    IConnection WithoutPrefix => this;
+
     /// <summary>Calls that go to one member, whether or not it is among <see cref="Endpoints"/>.</summary>
-    ICallInvoker For(string endpoint);
+    IConnection For(string endpoint);
+
+    /// <summary>What a permission error says about the keys of its request; null: nothing.</summary>
+    string? NameKeys(IMessage request) => null;
 
     void ReplaceEndpoints(IReadOnlyList<string> endpoints);
 

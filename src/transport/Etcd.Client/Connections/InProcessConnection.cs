@@ -18,7 +18,7 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public long FailedOpenings => 0;
 
-    public ICallInvoker For(string endpoint) => server;
+    public IConnection For(string endpoint) => this;
 
     public void ReplaceEndpoints(IReadOnlyList<string> endpoints)
     {

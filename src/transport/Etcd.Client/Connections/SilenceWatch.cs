@@ -57,6 +57,7 @@ internal sealed class SilenceWatch(Endpoint endpoint, EndpointPool pool, bool mo
     public void ReportResponse()
     {
         _isSilent = false;
+        endpoint.Log?.ReportResponse();
         BeginQuietTime();
     }
 
@@ -89,6 +90,7 @@ internal sealed class SilenceWatch(Endpoint endpoint, EndpointPool pool, bool mo
         if (!check.IsCompleted && Volatile.Read(ref _heardAt) == heardAt)
         {
             _isSilent = true;
+            endpoint.Log?.ReportLoss("the member does not respond");
             if (movesCalls && Volatile.Read(ref _openCalls) > 0 && await IsOnlyThisOneSilentAsync().ConfigureAwait(false) && _isSilent)
                 endpoint.Channel.CloseConnections();
         }

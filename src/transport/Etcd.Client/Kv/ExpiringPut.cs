@@ -88,8 +88,7 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
     // A program may have read the lease from the key and attached keys to it, this one too.
     private async Task RevokeIfEmptyAsync(long lease, CancellationToken cancellationToken)
     {
-        LeaseTimeToLiveResponse found = await leases.TimeToLiveAsync(lease, withKeys: true, cancellationToken).ConfigureAwait(false);
-        if (found.Keys.Count == 0)
+        if (!await leases.HasKeysAsync(lease, cancellationToken).ConfigureAwait(false))
             await leases.RevokeAsync(lease, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -37,6 +37,11 @@ public sealed class LeaseClient : ILeaseClient
     public Task<LeaseTimeToLiveResponse> TimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(LeaseMethods.TimeToLive, new LeaseTimeToLiveRequest { ID = leaseId, Keys = withKeys }, Calls.Repeatable, cancellationToken);
 
+    /// <summary>Whether a lease has any key, also outside the client's prefix.</summary>
+    internal async Task<bool> HasKeysAsync(long leaseId, CancellationToken cancellationToken) =>
+        (await new LeaseClient(_connection.WithoutPrefix).TimeToLiveAsync(leaseId, withKeys: true, cancellationToken).ConfigureAwait(false))
+        .Keys.Count > 0;
+
     public Task<LeaseLeasesResponse> ListAsync(CancellationToken cancellationToken = default) =>
         _connection.SendAsync(LeaseMethods.Leases, new LeaseLeasesRequest(), Calls.Repeatable, cancellationToken);
 

@@ -28,8 +28,11 @@ internal sealed class SharedWatchStream(IConnection connection, string? token)
     {
         lock (_lock)
         {
-            if (_closed.IsCancellationRequested || !ReferenceEquals(token, currentToken) || _call is EndpointStream<WatchRequest, WatchResponse> { HasBetterMember: true })
+            if (_closed.IsCancellationRequested || !ReferenceEquals(token, currentToken)
+                || _call is IMemberStream { HasBetterMember: true })
+            {
                 return null;
+            }
             var watch = new SharedWatch(this);
             _watches.Add(watch);
             if (_watches.Count == 1)

@@ -7,8 +7,8 @@ namespace Etcd.Client;
 /// <summary>The server ended a watch, and it cannot be resumed.</summary>
 public sealed class WatchCanceledException : EtcdClientException
 {
-    internal WatchCanceledException(WatchResponse response)
-        : base(StatusOf(response)) => Response = response;
+    internal WatchCanceledException(WatchResponse response, string? deniedKeys = null)
+        : base(StatusOf(response), innerException: null, deniedKeys) => Response = response;
 
     /// <summary>The server's last response.</summary>
     public WatchResponse Response { get; }

@@ -211,7 +211,11 @@ public sealed class Watcher : IAsyncDisposable
         {
             await CloseStreamAsync().ConfigureAwait(false);
             if (!WantsNewToken(response.CancelReason))
-                throw new WatchCanceledException(response);
+            {
+                bool isDenied = response.CancelReason.Contains(EtcdError.PermissionDenied.Message, StringComparison.Ordinal);
+                throw new WatchCanceledException(
+                    response, isDenied ? _connection.NameKeys(new WatchRequest { CreateRequest = NewRequest() }) : null);
+            }
             await Task.Delay(s_pauseBeforeResume, cancellationToken).ConfigureAwait(false);
             return false;
         }

@@ -13,6 +13,14 @@ public class ConnectionStringTests
             (options.Credentials, options.RequestTimeout, options.Tls));
     }
 
+    [Fact]
+    public void Parse_PrefixAndAutoSync()
+    {
+        EtcdClientOptions options = EtcdClientOptions.Parse("etcd://m1?prefix=/a%26b/&auto-sync=1m");
+
+        Assert.Equal(("/a&b/", TimeSpan.FromMinutes(1)), (options.Prefix, options.AutoSyncInterval));
+    }
+
     [Theory]
     [InlineData("etcd://m1", false)]
     [InlineData("etcd://m1?tls=false", false)]
@@ -32,9 +40,11 @@ public class ConnectionStringTests
     [InlineData(
         "etcd://u:secret@m1?cacert=x",
         "\"cacert\" is not a setting of a connection string; "
-            + "there are ca, cert, key, key-password-file, tls and timeout, each with a value")]
+            + "there are ca, cert, key, key-password-file, tls, timeout, prefix and auto-sync, each with a value")]
     [InlineData("etcd://u:se?cret@m1", "A setting of the connection string is unknown, or its password has a ?; write that as %3F")]
     [InlineData("etcd://u:secret@m1?timeout=5", "timeout=5: write it like 5s or 500ms")]
+    [InlineData("etcd://u:secret@m1?auto-sync=true", "auto-sync=true: write it like 5s or 500ms")]
+    [InlineData("etcd://u:secret@m1?prefix=", "prefix= is empty; for all keys, leave it out")]
     [InlineData("etcd://u:secret@m1?tls=yes", "tls=yes: write tls=true or tls=false")]
     public void Parse_Mistake_SaysWhatIsRightWithoutThePassword(string text, string message) =>
         Assert.Equal(message, Assert.Throws<FormatException>(() => EtcdClientOptions.Parse(text)).Message);

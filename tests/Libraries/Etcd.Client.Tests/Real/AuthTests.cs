@@ -58,7 +58,7 @@ public class AuthTests
 
         await RefusedAsync(EtcdError.AuthFailed, wrong.AuthenticateAsync(Cancelled));
         await RefusedAsync(EtcdError.UserEmpty, nobody.Kv.PutAsync("a", "1", Cancelled));
-        await RefusedAsync(EtcdError.PermissionDenied, reader.Kv.PutAsync("allowed", "1", Cancelled));
+        await RefusedAsync(EtcdError.PermissionDenied, reader.Kv.PutAsync("allowed", "1", Cancelled), ": key \"allowed\"");
         await RefusedAsync(EtcdError.InvalidAuthToken, forged.Kv.GetAsync("a", Cancelled));
         await reader.Kv.GetAsync("allowed", Cancelled);
         await using Watcher watcher = reader.Watch.Open("forbidden", WatchOptions.Default);
@@ -90,9 +90,9 @@ public class AuthTests
     private static EtcdClientOptions Options(RealEtcd server, string user, string password) =>
         new() { Endpoints = [server.Endpoint], Credentials = new EtcdCredentials(user, password) };
 
-    private static async Task RefusedAsync(EtcdError error, Task call)
+    private static async Task RefusedAsync(EtcdError error, Task call, string keys = "")
     {
         EtcdClientException refused = await Assert.ThrowsAsync<EtcdClientException>(() => call);
-        Assert.Equal((error.Code, error.Message), (refused.Code, refused.Message));
+        Assert.Equal((error.Code, error.Message, error.Message + keys), (refused.Code, refused.Description, refused.Message));
     }
 }

@@ -3,13 +3,15 @@ using Etcd.Testing;
 using Etcd.TestKit;
 using Medallion.Threading;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Desktop.Guide;
 
-/// <summary>Runs each example of docs/start/dotnet.md on a new server, and checks what it has done. It runs on the stand-in, in the
-/// process of <see cref="GuideProgram"/>.</summary>
+/// <summary>Runs each example of docs/start/dotnet.md without keys of earlier ones, and checks what it has done. It runs on the
+/// stand-in, in the process of <see cref="GuideProgram"/>.</summary>
 public static class ExampleRunner
 {
     /// <summary>One for each example, in the guide's order.</summary>
@@ -17,13 +19,13 @@ public static class ExampleRunner
     [
         ("the first program", static run => run.PrintsAsync("b")),
         ("Connect", static run => run.PrintsAsync()),
-        ("Keys", static run => run.PrintsAsync("/app/code = 4711", "/app/color = red")),
-        ("JSON", static run => run.StoresAsync("/jobs/1", """{"Name":"backup","Tries":3}""")),
-        ("Transactions", static run => run.StoresAsync("/app/owner", "me")),
-        ("Watches", static run => run.PrintsChangeAsync("/app/size = 7")),
-        ("Watches after a read", static run => run.PrintsChangeAsync("/app/size")),
-        ("Keys that end with the program", static run => run.StoresAsync("/workers/w1", "10.0.0.7:8080")),
-        ("Locks", static run => run.StoresAsync("/jobs/done", "yes")),
+        ("Keys", static run => run.PrintsAsync("mail/code = 4711", "mail/from = shop@example.com")),
+        ("JSON", static run => run.StoresAsync("jobs/1", """{"Name":"backup","Tries":3}""")),
+        ("Transactions", static run => run.StoresAsync("owner", "me")),
+        ("Watches", static run => run.PrintsChangeAsync("mail/size = 7")),
+        ("Watches after a read", static run => run.PrintsChangeAsync("mail/size")),
+        ("Keys that end with the program", static run => run.StoresAsync("workers/w1", "10.0.0.7:8080")),
+        ("Locks", static run => run.StoresAsync("jobs/done", "yes")),
         ("Leaders", static run => run.StoresAsync(OldKey, null)),
         ("Leaders as a hosted service", CheckLeaderServiceAsync),
         ("Tests", static run => run.PrintsAsync()),
@@ -33,9 +35,10 @@ public static class ExampleRunner
         ("A member inside a program", CheckMemberAsync),
     ];
 
-    private const string OldKey = "/tmp/old";
+    private const string OldKey = "tmp/old";
 
-    public static async Task RunAllAsync(IReadOnlyList<Func<ExampleStage, CancellationToken, Task>> examples)
+    /// <param name="connectionString">Null: each example gets a new server.</param>
+    public static async Task RunAllAsync(string? connectionString, IReadOnlyList<Func<ExampleStage, CancellationToken, Task>> examples)
     {
         Assert.Equal(s_checks.Length, examples.Count);
         Directory.SetCurrentDirectory(AppContext.BaseDirectory);
@@ -43,15 +46,17 @@ public static class ExampleRunner
         foreach (((string name, Func<Run, Task> checkAsync), var example) in s_checks.Zip(examples))
         {
             await report.WriteLineAsync(name);
-            await RunAsync(example, checkAsync);
+            await RunAsync(connectionString, example, checkAsync);
         }
         await report.WriteLineAsync($"{examples.Count} examples ran");
     }
 
-    private static async Task RunAsync(Func<ExampleStage, CancellationToken, Task> example, Func<Run, Task> checkAsync)
+    private static async Task RunAsync(
+        string? connectionString, Func<ExampleStage, CancellationToken, Task> example, Func<Run, Task> checkAsync)
     {
-        await using EtcdTestServer server = await EtcdTestServer.StartAsync();
-        await using var stage = new ExampleStage(server);
+        await using EtcdTestServer? server = connectionString is null ? await EtcdTestServer.StartAsync() : null;
+        await using var stage = new ExampleStage(connectionString ?? server!.ConnectionString);
+        await stage.Client.Kv.DeleteAsync(KeyRange.All);
         await stage.Client.Kv.PutAsync(OldKey, "x");
         using var stopping = new CancellationTokenSource();
         var printed = new StringWriter { NewLine = "\n" };
@@ -77,7 +82,7 @@ public static class ExampleRunner
     private static async Task CheckServicesAsync(Run run)
     {
         WebApplication app = await (await run.EndedAsync()).StartWebHostAsync();
-        await run.Stage.Client.Kv.PutAsync("/app/Mail/From", "shop@example.com");
+        await run.Stage.Client.Kv.PutAsync("settings/Mail/From", "shop@example.com");
         await Wait.UntilAsync(() => app.Configuration["Mail:From"] == "shop@example.com");
         IDistributedCache cache = app.Services.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync("page", "cached");
@@ -85,6 +90,10 @@ public static class ExampleRunner
         IDistributedLockProvider locks = app.Services.GetRequiredService<IDistributedLockProvider>();
         await using (await locks.AcquireLockAsync("job"))
             Assert.Null(await locks.TryAcquireLockAsync("job"));
+        app.Services.GetDataProtector("cookie").Protect("text");
+        Assert.NotEmpty((await run.Stage.Client.Kv.RangeAsync(KeyRange.Prefix("data-protection/"))).Kvs);
+        await Wait.UntilAsync(async () =>
+            (await app.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["store"].Description);
     }
 
     private static async Task CheckMemberAsync(Run run)
@@ -121,7 +130,7 @@ public static class ExampleRunner
         public Task PrintsChangeAsync(string text) => Wait.UntilAsync(
             async () =>
             {
-                await Stage.Client.Kv.PutAsync("/app/size", "7");
+                await Stage.Client.Kv.PutAsync("mail/size", "7");
                 lock (Console.Out) // The console's writer holds this lock while it writes.
                     return Example.IsFaulted || Printed.ToString().Contains(text, StringComparison.Ordinal);
             },

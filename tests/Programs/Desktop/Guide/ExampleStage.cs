@@ -1,27 +1,26 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Etcd.Client;
-using Etcd.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Desktop.Guide;
 
-/// <summary>What one example of the guide runs on: a server, a client, and the host that the example asks for.</summary>
-public sealed class ExampleStage(EtcdTestServer server) : IAsyncDisposable
+/// <summary>What one example of the guide runs on: a client, and the host that the example asks for.</summary>
+public sealed class ExampleStage(string connectionString) : IAsyncDisposable
 {
     private WebApplicationBuilder? _web;
     private IDistributedApplicationBuilder? _aspire;
     private IAsyncDisposable? _host;
 
-    public EtcdClient Client { get; } = server.CreateClient();
+    public EtcdClient Client { get; } = new(connectionString);
 
-    public string Address => new Uri(server.Endpoint).Authority;
+    public string Address => Client.Endpoints[0];
 
     public WebApplicationBuilder NewWebHost()
     {
-        _web = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--ConnectionStrings:store={server.ConnectionString}"]);
+        _web = WebApplication.CreateBuilder(["--urls=http://127.0.0.1:0", $"--ConnectionStrings:store={connectionString}"]);
         _web.Logging.ClearProviders();
         return _web;
     }

@@ -13,7 +13,9 @@ internal static class GuideProgram
         foreach (GuideFragment fragment in fragments)
             File.WriteAllText(Path.Combine(folder, $"Example{fragment.Number}.cs"), Wrap(fragment, hasTls));
         string examples = string.Join(", ", fragments.Select(static fragment => $"Example{fragment.Number}.Code.RunAsync"));
-        File.WriteAllText(Path.Combine(folder, "Program.cs"), $"await {typeof(ExampleRunner)}.RunAllAsync([{examples}]);");
+        File.WriteAllText(
+            Path.Combine(folder, "Program.cs"),
+            $"await {typeof(ExampleRunner)}.RunAllAsync(args.FirstOrDefault(), [{examples}]);");
         File.WriteAllText(Path.Combine(folder, "guide.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>

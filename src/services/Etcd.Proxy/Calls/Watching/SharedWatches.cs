@@ -1,3 +1,4 @@
+using Etcd.Client;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -129,7 +130,10 @@ internal sealed class SharedWatches
         return RangeResponse.Parser.ParseFrom((await Upstream.AskAsync("/etcdserverpb.KV/Range", request.ToByteArray(), call, isRepeatable: true)).Span).Header;
     }
 
-    private WatchCreateRequest Enter(WatchCreateRequest request) => _keys is null
-        ? request
-        : new WatchCreateRequest(request) { Key = _keys.Inner(request.Key), RangeEnd = _keys.InnerEnd(request.RangeEnd) };
+    private WatchCreateRequest Enter(WatchCreateRequest request)
+    {
+        WatchCreateRequest inner = request.Clone();
+        _keys?.Enter(inner);
+        return inner;
+    }
 }

@@ -3,9 +3,9 @@ using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
-namespace Etcd.Proxy.Calls;
+namespace Etcd.Client;
 
-/// <summary><c>--namespace</c>: clients see the part of the keys that begins with a prefix, without the prefix.</summary>
+/// <summary>The keys that begin with a prefix, seen without it: a client's prefix, or the gRPC proxy's <c>--namespace</c>.</summary>
 /// <remarks>Changes the messages it is given. Requests without a key are refused by the member, which must not get the bare prefix for one.</remarks>
 internal sealed class KeySpace(byte[] prefix)
 {
@@ -26,6 +26,9 @@ internal sealed class KeySpace(byte[] prefix)
     public void Enter(DeleteRangeRequest request) => (request.Key, request.RangeEnd) = Enter(request.Key, request.RangeEnd);
 
     public void Enter(PutRequest request) => (request.Key, _) = Enter(request.Key, ByteString.Empty);
+
+    /// <remarks>A watch without a key is valid, and would begin before the prefix.</remarks>
+    public void Enter(WatchCreateRequest request) => (request.Key, request.RangeEnd) = (Inner(request.Key), InnerEnd(request.RangeEnd));
 
     public void Enter(TxnRequest request)
     {
@@ -70,6 +73,14 @@ internal sealed class KeySpace(byte[] prefix)
             Leave(happened.Kv);
             Leave(happened.PrevKv);
         }
+    }
+
+    /// <remarks>A lease may also have keys outside the prefix, which are left out.</remarks>
+    public void Leave(LeaseTimeToLiveResponse response)
+    {
+        ByteString[] own = [.. response.Keys.Select(Outer).OfType<ByteString>()];
+        response.Keys.Clear();
+        response.Keys.AddRange(own);
     }
 
     private (ByteString Key, ByteString RangeEnd) Enter(ByteString key, ByteString rangeEnd) =>

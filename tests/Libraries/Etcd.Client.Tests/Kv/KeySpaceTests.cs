@@ -1,9 +1,8 @@
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
-using Etcd.Proxy.Calls;
 using Google.Protobuf;
 
-namespace Etcd.Proxy.Tests.Calls;
+namespace Etcd.Client.Tests.Kv;
 
 public sealed class KeySpaceTests
 {

@@ -119,8 +119,7 @@ public sealed class FramingTests
                 + $"trailers {Describe(response.TrailingHeaders)}");
         }
 
-        // An empty grpc-message means the same as none.
         static string Describe(IEnumerable<KeyValuePair<string, IEnumerable<string>>> headers) => string.Join(
-            ", ", headers.Where(static one => one.Value.Single().Length > 0).Select(static one => $"{one.Key}: {one.Value.Single()}"));
+            ", ", headers.Select(static one => $"{one.Key}: {one.Value.Single()}"));
     });
 }

@@ -218,7 +218,7 @@ internal sealed class MaintenanceService(
     {
         MoveLeaderRequest request = call.Parse(MoveLeaderRequest.Parser);
         await member.MoveLeaderAsync(request.TargetID, call.CancellationToken);
-        call.WriteMessage(new MoveLeaderResponse { Header = headers.Create() });
+        call.WriteMessage(new MoveLeaderResponse()); // Compat: Go sends no header here.
         return GrpcStatus.Ok;
     }
 

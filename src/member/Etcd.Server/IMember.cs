@@ -9,6 +9,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
+using Etcd.Server.Archiving;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
 using Etcd.Server.Lifecycle;
@@ -163,6 +164,9 @@ public interface IMember
 
     /// <summary>Null unless the member archives.</summary>
     ArchiveStatus? Archive { get; }
+
+    /// <summary>Null unless the member archives.</summary>
+    ArchiveHistory? History => null;
 
     /// <summary>Null unless the member encrypts its files.</summary>
     EncryptionStatus? Encryption { get; }

@@ -449,6 +449,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ArchiveStatus? Archive => _archiver?.Status;
 
+    public ArchiveHistory? History => _archiver?.History;
+
     public EncryptionStatus? Encryption => _rotation?.Status is { } own ? _archiver?.AddTo(own) ?? own : null;
 
     /// <summary>The bytes that count against <see cref="MemberOptions.LogBudget"/>: raft's entries, received messages and the database's

@@ -4,6 +4,7 @@ using Etcd.Api.Certificates;
 using Etcd.Api.Encrypting;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
+using Etcd.Api.History;
 using Etcd.Api.Http;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Recipes;
@@ -170,6 +171,7 @@ public sealed class EtcdApi : IDisposable
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new SpaceService(_member, Rights, callers, headers).Routes,
+            .. new HistoryService(_member, Rights, callers, headers, _clock).Routes,
             .. new EncryptionService(_member, Rights, headers).Routes,
             .. new CertificateService(_options.Certificates, Rights, headers).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,

@@ -19,6 +19,7 @@ namespace Etcd.Server.Archiving;
 ///                      looks for a fence and for other clusters (FenceWatch, ForkWatch)
 /// etcd-archive-base    reads what the archive holds; in the writer: set-up, bases and retention (ArchiveSurvey, ArchiveUpkeep)
 /// etcd-archive-proof   in the writer: proofs (ArchiveUpkeep)
+/// etcd-archive-read    for a client that asks for a key's history (ArchiveHistory)
 /// </code>
 /// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
 internal sealed class Archiver
@@ -83,10 +84,24 @@ internal sealed class Archiver
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
         _watching = new JobHealth("look for other clusters in the archive", TimeSpan.FromSeconds(5), clock, log);
         _recording = new JobHealth("pass the fence to the other members", TimeSpan.FromSeconds(5), clock, log);
+        NewReplay = (fileName, otherwise, cancellationToken) =>
+            new ScratchReplay(source, memory, files, options, 4L * ObjectBytes, clock, fileName, otherwise, cancellationToken);
+        History = new ArchiveHistory(this, store, options, end.Fail, clock, log);
 
-        ProofRun NewProof() =>
-            new(store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
+        ProofRun NewProof() => new(store, source, () => Head!, NewReplay!, options, clock, log, _stopping.Token);
     }
+
+    public ArchiveHistory History { get; }
+
+    public NewScratchReplay NewReplay { get; }
+
+    /// <summary>The last segment that was known to be this cluster's. Any thread.</summary>
+    public SegmentHeader? Head => _position.Head?.Header;
+
+    /// <inheritdoc cref="ArchiveSurvey.Timeline"/>
+    public Timeline? Timeline => _survey.Timeline;
+
+    public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Any thread.</summary>
     public ArchiveStatus Status
@@ -140,7 +155,7 @@ internal sealed class Archiver
     public byte[]? OwnClaim => _claim.Current?.ToJson();
 
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
-    private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
+    public int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
 
     /// <returns>Null without <c>--archive-url</c>.</returns>
     public static Archiver? Attach(MemberParts member, FenceGate gate)
@@ -197,6 +212,7 @@ internal sealed class Archiver
             await WaitBrieflyAsync(_writingJob);
         _stopping.Cancel();
         await WaitBrieflyAsync(_allJobs);
+        await WaitBrieflyAsync(History.StopAsync());
     }
 
     private Problem? DescribeLoss(TimelineName? vanished, Timeline? timeline)

@@ -4,9 +4,7 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
 using Etcd.Foundation;
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Memory;
 using Etcd.Store;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
@@ -17,35 +15,27 @@ namespace Etcd.Server.Archiving;
 
 /// <summary>One proof: restores the archive into a scratch file, compares the result with the member's own state at the same index, and
 /// stores the result in the archive.</summary>
-/// <remarks>It rests for as long as it works, and gives up before the member runs short of memory or disk space. Then, and when the store
-/// is down, it is tried again later.</remarks>
+/// <remarks>If the member is short of memory or disk space, or the store is down, it is tried again later.</remarks>
 /// <param name="head">The chain's end as this member knows it at the moment.</param>
 internal sealed class ProofRun(
-    IObjectStore store, ArchiveSource source, Func<SegmentHeader> head, MemoryAccountant memory, IFileSystem files, MemberOptions options,
-    long bufferBytes, TimeProvider clock, Logger log, CancellationToken stopping)
+    IObjectStore store, ArchiveSource source, Func<SegmentHeader> head, NewScratchReplay newReplay, MemberOptions options,
+    TimeProvider clock, Logger log, CancellationToken stopping)
 {
-    private const long DiskMarginBytes = 128 << 20;
-
     /// <summary>These keep a proof within the size of a header.</summary>
     private const int MostFailureCharacters = 300, MostHoles = 8;
 
-    private static readonly TimeSpan s_shift = TimeSpan.FromMilliseconds(20), s_archivingLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_archivingLimit = TimeSpan.FromMinutes(1);
 
-    private long _chargedBytes, _shiftBegan;
-    private Replay? _replay;
-
-    private string ScratchPath => Path.Combine(options.SnapDirectory, MemberLayout.ProofDatabase);
-
-    private string Elsewhere =>
-        ShellLine.Of($"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0");
+    private readonly ScratchReplay _replay = newReplay(
+        MemberLayout.ProofDatabase,
+        ShellLine.Of($"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0"), stopping);
 
     /// <summary>Returns without a result if the moment is unsuitable.</summary>
     public async Task RunAsync()
     {
-        long began = _shiftBegan = clock.GetTimestamp();
+        long began = clock.GetTimestamp();
         SegmentHeader start = head();
-        CheckDisk(2 * source.Rooms.Backend.SizeBytes);
-        Charge(source.StateBytes);
+        _replay.Reserve();
         try
         {
             if (await CaptureAsync() is not var (mark, live) || await WaitForArchiveAsync(start.Timeline, mark) is not { } timeline)
@@ -69,7 +59,7 @@ internal sealed class ProofRun(
         }
         finally
         {
-            memory.Charge(MemoryUse.State, -_chargedBytes);
+            _replay.Dispose();
         }
     }
 
@@ -83,10 +73,10 @@ internal sealed class ProofRun(
     /// <returns>Null if it is in a base, and a restore can begin with an earlier one.</returns>
     private Hole? FindHole(Timeline timeline, string baseName)
     {
-        if (_replay?.Reached is { } lastSound)
+        if (_replay.Reached is { } lastSound)
             return new Hole(lastSound.Sequence + 1, lastSound.Mark);
         BaseHeader start = timeline.Bases.First(each => each.Name == baseName);
-        return _replay is not null && start == timeline.Bases.First(each => each.Anchor.ChainStart == start.Anchor.ChainStart)
+        return _replay.HasBegun && start == timeline.Bases.First(each => each.Anchor.ChainStart == start.Anchor.ChainStart)
             ? new Hole(start.Anchor.Sequence + 1, start.Mark with { Index = start.Mark.Index - 1 })
             : null;
     }
@@ -132,8 +122,8 @@ internal sealed class ProofRun(
             if (start != plan.Bases[0])
             {
                 // A restore would begin with this one.
-                await foreach (var _ in timeline.Reader.ReadBaseAsync(plan.Bases[0], bufferBytes / 2, stopping))
-                    await PauseAsync(stateBytes: 0);
+                await foreach (var _ in timeline.Reader.ReadBaseAsync(plan.Bases[0], _replay.BufferBytes / 2, stopping))
+                    await _replay.PauseAsync(stateBytes: 0);
             }
             Summary restored = await ReplayAsync(plan with { Bases = [start] });
             string difference = $"at index {mark.Index} the archive gives {restored}, and the member has {live}";
@@ -149,20 +139,10 @@ internal sealed class ProofRun(
     {
         // A restore would not have the data keys that this member opened while the operator's key still could.
         Keyring keys = options.Keys.WithoutCache();
-        // The comparison with the member's own state vouches for plain objects.
-        _replay = new Replay(plan, files, ScratchPath, clock)
-        {
-            BufferBytes = bufferBytes,
-            Keys = keys,
-            Pause = PauseAsync,
-            AllowsPlain = true,
-        };
-        IFile? scratch = null;
         try
         {
-            using ReplayedState state = await _replay.RunAsync(stopping);
-            scratch = files.OpenFile(ScratchPath, FileOpenMode.ReadWrite);
-            files.DeleteFile(ScratchPath); // It stays readable until it is closed.
+            // The comparison with the member's own state vouches for plain objects.
+            ReplayedState state = await _replay.RunAsync(plan, keys, allowsPlain: true);
             state.Kv.ComputeHash(0, out KeyValueHash hash, stopping);
             return new Summary(
                 hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, IndexOf(state.V2),
@@ -170,44 +150,7 @@ internal sealed class ProofRun(
         }
         finally
         {
-            if (scratch is not null)
-                source.Rooms.Backend.Discard(scratch);
-        }
-    }
-
-    private async Task PauseAsync(long stateBytes)
-    {
-        Charge(stateBytes);
-        TimeSpan worked = clock.GetElapsedTime(_shiftBegan);
-        if (worked < s_shift)
-            return;
-        CheckDisk(0);
-        await Task.Delay(worked, clock, stopping);
-        _shiftBegan = clock.GetTimestamp();
-    }
-
-    // The charge lowers the limits of other uses. Whether writes are rejected depends on the member's own state alone.
-    private void Charge(long stateBytes)
-    {
-        long bytes = stateBytes + (2 * bufferBytes);
-        if (!memory.Fits(MemoryUse.State, memory.BytesOf(MemoryUse.State) - _chargedBytes + bytes, eighths: 6))
-        {
-            throw new ArchiveException(
-                ArchiveError.Rejected, $"the member cannot spare the {bytes >> 20} MiB of memory that a second copy of its state takes",
-                $"{MemoryAccountant.Fix}; {Elsewhere}");
-        }
-        memory.Charge(MemoryUse.State, bytes - _chargedBytes);
-        _chargedBytes = bytes;
-    }
-
-    /// <summary>Also where the disk may compress: the member can do without a proof, but not without room for its log.</summary>
-    private void CheckDisk(long neededBytes)
-    {
-        if (files.FreeBytes(options.SnapDirectory) is { } free && free < neededBytes + DiskMarginBytes)
-        {
-            throw new ArchiveException(
-                ArchiveError.Rejected, $"the data directory's disk has {free >> 20} MiB free, too little for a second copy of the database",
-                $"keep twice the database's size and {DiskMarginBytes >> 20} MiB free; {Elsewhere}");
+            _replay.Close();
         }
     }
 

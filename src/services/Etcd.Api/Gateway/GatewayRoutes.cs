@@ -3,6 +3,7 @@ using Etcd.Grpc.Server;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
@@ -75,6 +76,9 @@ internal static class GatewayRoutes
         ("encryption/rotate", "encryptionpb.Encryption", "Rotate"),
         ("archive/status", "archivepb.Archive", "Status"),
         ("archive/unfence", "archivepb.Archive", "Unfence"),
+        ("history/list", "historypb.History", "List"),
+        ("history/find", "historypb.History", "Find"),
+        ("history/read", "historypb.History", "Read"),
         ("security/facts", "securitypb.Security", "Facts"),
         ("space/usage", "spacepb.Space", "Usage"),
         ("traffic/top", "trafficpb.Traffic", "Top"),
@@ -93,7 +97,7 @@ internal static class GatewayRoutes
         [
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor,
             SecurityReflection.Descriptor, TrafficReflection.Descriptor,
-            EncryptionReflection.Descriptor, SpaceReflection.Descriptor,
+            EncryptionReflection.Descriptor, SpaceReflection.Descriptor, HistoryReflection.Descriptor,
         ];
         Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)

@@ -12,7 +12,11 @@ public interface IHeader<TSelf>
 
 /// <summary>Ties a raft index to a revision and to a time at which the member had applied it.</summary>
 /// <param name="Since">The entries after the previous mark were committed after this time.</param>
-public sealed record Mark(ulong Index, long Revision, DateTimeOffset Time, DateTimeOffset Since);
+public sealed record Mark(ulong Index, long Revision, DateTimeOffset Time, DateTimeOffset Since)
+{
+    /// <summary>Marks are a second apart. A mark dates its entries if they are known not to have existed this long before it.</summary>
+    internal static TimeSpan Precision { get; } = TimeSpan.FromSeconds(3);
+}
 
 /// <summary>One history of one cluster. A restore begins the next.</summary>
 /// <param name="Id">Tells apart timelines of equal number in different archives.</param>

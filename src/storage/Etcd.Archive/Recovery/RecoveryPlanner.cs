@@ -9,9 +9,6 @@ namespace Etcd.Archive.Recovery;
 /// <param name="timelines">All of the archive, oldest first.</param>
 public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> timelines)
 {
-    /// <summary>Marks are a second apart. For longer than this before a mark, its entries must be known not to have existed.</summary>
-    private static readonly TimeSpan s_precision = TimeSpan.FromSeconds(3);
-
     /// <summary>Even an idle cluster's marks are closer. A longer step may be a clock's, so a time within it may lie elsewhere.</summary>
     private static readonly TimeSpan s_longestStep = TimeSpan.FromSeconds(20);
 
@@ -103,6 +100,9 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         return new RecoveryPlan(timeline, [.. bases.Reverse()], lastSequence, lastIndex, revision, time);
     }
 
+    private static RecoveryPlan Plan(Timeline timeline, Run run, long lastSequence, Mark mark) =>
+        Plan(timeline, run, lastSequence, mark.Index, revision: null, mark.Time) with { KnownRevision = mark.Revision };
+
     private RecoveryPlan Newest(Timeline[] chosen)
     {
         Timeline newest = chosen[^1];
@@ -172,10 +172,10 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         Timeline timeline, Run run, RecoveryTarget target, CancellationToken cancellationToken)
     {
         if (run.Last is null)
-            return Plan(timeline, run, 0, run.To.Index, revision: null, run.To.Time);
+            return Plan(timeline, run, 0, run.To);
         Mark start = run.From;
         if (Compare(start, target) == 0)
-            return Plan(timeline, run, run.Last.Sequence, start.Index, revision: null, start.Time);
+            return Plan(timeline, run, run.Last.Sequence, start);
         // The nearest base bounds the search, so that damage before it is not in the way.
         long low = timeline.Bases.Select(static each => each.Anchor)
             .LastOrDefault(each => each.Sequence > run.FirstSequence && each.Sequence <= run.Last.Sequence
@@ -184,12 +184,14 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
             target.Index is { } index ? header => header.LastIndex >= index
             : target.Time is null ? header => Compare(header.Mark, target) >= 0
             : header => Compare(header.Mark, target) > 0;
-        (SegmentHeader? before, SegmentHeader? reached) = await SearchAsync(timeline, low, run.Last, isReached, cancellationToken);
+        (SegmentHeader? before, SegmentHeader? reached) = await SegmentSearch.RunAsync(
+            async sequence => (await timeline.Reader.ReadHeaderAsync(sequence, timeline.Name.Id, cancellationToken)).Header,
+            low, run.Last, isReached);
         if (target.Time is not { } time)
             return Plan(timeline, run, reached!.Sequence, target.Index ?? reached.LastIndex, target.Revision, reached.Mark.Time);
         Mark mark = before is not null && before.Mark.Index >= start.Index ? before.Mark : start;
-        if (reached?.Mark is { } next && time - mark.Time > s_precision
-            && (next.Time - mark.Time > s_longestStep || (next.Index != mark.Index && time - next.Since > s_precision)))
+        if (reached?.Mark is { } next && time - mark.Time > Mark.Precision
+            && (next.Time - mark.Time > s_longestStep || (next.Index != mark.Index && time - next.Since > Mark.Precision)))
         {
             throw Rejected(
                 $"nothing was archived between {Print(mark)} and {Print(next)}: members or store were down, or a clock jumped",
@@ -197,34 +199,6 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
                     ? $"use --rev {mark.Revision}"
                     : $"use --rev with a revision from {mark.Revision} to {next.Revision}");
         }
-        return Plan(timeline, run, reached?.Sequence ?? run.Last.Sequence, mark.Index, revision: null, mark.Time);
-    }
-
-    /// <returns>The first segment for which the condition holds, and the one before it; null where there is none.</returns>
-    private static async Task<(SegmentHeader? Before, SegmentHeader? Reached)> SearchAsync(
-        Timeline timeline, long low, SegmentHeader last, Func<SegmentHeader, bool> isReached, CancellationToken cancellationToken)
-    {
-        if (!isReached(last))
-            return (last, null);
-        (SegmentHeader? before, SegmentHeader reached) = (null, last);
-        ArchiveException? damage = null;
-        for (long high = last.Sequence; low < high;)
-        {
-            long middle = low + ((high - low) / 2);
-            try
-            {
-                SegmentHeader header = (await timeline.Reader.ReadHeaderAsync(middle, last.Timeline.Id, cancellationToken)).Header;
-                if (isReached(header))
-                    (reached, high, damage) = (header, middle, null);
-                else
-                    (before, low) = (header, middle + 1);
-            }
-            catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
-            {
-                // No replay passes this segment, so only an earlier moment can be restored.
-                (high, damage) = (middle, failure);
-            }
-        }
-        return damage is null ? (before, reached) : throw damage;
+        return Plan(timeline, run, reached?.Sequence ?? run.Last.Sequence, mark);
     }
 }

@@ -30,6 +30,8 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
 
     public IProgress<ArchiveProgress>? Progress { get; init; }
 
+    public IReplayListener? Listener { get; init; }
+
     /// <summary>Awaited after each object, with the memory that the state takes or is about to. A member rests here, so that its clients
     /// come first.</summary>
     public Func<long, Task>? Pause { get; init; }
@@ -56,6 +58,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
             if (state.Key is null && Keys.Current is not null)
                 state.Encrypt();
             CheckMark(state, start.Mark, _reader.Names.Base(start.Name));
+            Listener?.Began(state, cancellationToken);
             await ApplySegmentsAsync(start, state, cancellationToken);
             state.Settle(cancellationToken);
             state.Commit();
@@ -179,6 +182,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
                 if (!_hasReadAhead && state.IsInDoubt(entry))
                     await ReadAheadAsync(start, state, cancellationToken);
                 state.Apply(entry, unixNanoseconds);
+                Listener?.Applied(state, entry, header.Mark);
                 if (entry.Index == header.Mark.Index)
                     CheckMark(state, header.Mark, name);
                 if (HasArrived(state))

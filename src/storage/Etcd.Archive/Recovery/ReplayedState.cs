@@ -1,3 +1,4 @@
+using Etcd.Archive.History;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
@@ -25,6 +26,7 @@ public sealed class ReplayedState : IDisposable
 
     private readonly BatchingBackend _backend;
     private readonly StateMachine _machine;
+    private (long Id, long? Seconds) _lastRevoked;
 
     internal ReplayedState(IFileSystem files, string path, ReplayStart start, long pendingBytes, Keyring keys, TimeProvider clock)
     {
@@ -70,6 +72,10 @@ public sealed class ReplayedState : IDisposable
 
     internal long Bytes => Rooms.Bytes + V2.CountHistoryBytes();
 
+    /// <summary>The time to live with which a lease was granted, also if it is the last one that was revoked; null for any other.</summary>
+    public long? GrantedSecondsOf(long lease) =>
+        Leases.TimeToLive(lease, withKeys: false, TimeSpan.Zero)?.GrantedSeconds ?? (lease == _lastRevoked.Id ? _lastRevoked.Seconds : null);
+
     public void Dispose()
     {
         Kv.Dispose();
@@ -102,6 +108,8 @@ public sealed class ReplayedState : IDisposable
     /// <param name="entry">The stores may keep its data.</param>
     internal AppliedEntry Apply(in Entry entry, long unixNanoseconds)
     {
+        if (EntryWrites.Of(entry)?.RevokedLease is { } lease)
+            _lastRevoked = (lease, GrantedSecondsOf(lease));
         AppliedEntry applied = Rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _);
         applied.Result.Large?.Dispose();
         if (_backend.IsFull)

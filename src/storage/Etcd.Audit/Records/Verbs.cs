@@ -21,6 +21,9 @@ public static class Verbs
     /// <summary>A transaction whose branches hold only ranges.</summary>
     public static Verb ReadOnlyTxn { get; } = OnKeys("txn.read", VerbKind.Read, RequestOpKind.Txn).Doing(Get);
 
+    /// <summary>A read of earlier versions, from the store or the archive.</summary>
+    public static Verb History { get; } = OnKeys("history", VerbKind.Read, RequestOpKind.Range).Doing(Get);
+
     /// <summary>One create request of a watch stream.</summary>
     public static Verb Watch { get; } = Read("watch", new RequestField(1, FieldKind.Range) { Inside = 1, Use = KeyUse.Watch });
 

@@ -20,7 +20,7 @@ public static class MemberLayout
     public const string ArchiveClaim = "archive.json", HashDiffers = "hash-differs";
 
     /// <summary>Every etcd, in Go too, deletes the files that begin with <c>db.tmp</c> when it starts.</summary>
-    public const string Reserve = "db.tmp.reserve", ProofDatabase = "db.tmp.proof";
+    public const string Reserve = "db.tmp.reserve", ProofDatabase = "db.tmp.proof", HistoryDatabase = "db.tmp.history";
 
     /// <summary>The new <see cref="Member"/> until a restore is complete (docs/formats/disk.md#restoring-in-place).</summary>
     public const string RestoreDraft = "member.restoring";

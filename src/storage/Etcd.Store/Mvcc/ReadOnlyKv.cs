@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Space;
 using Etcd.Store.Apply;
+using Etcd.Store.Mvcc.Changes;
 using Etcd.Store.Watch;
 
 namespace Etcd.Store.Mvcc;
@@ -40,6 +41,10 @@ public sealed class ReadOnlyKv(MvccStore store)
     public UsageResponse Usage(
         UsageRequest request, IReadOnlyList<(byte[] Key, byte[] RangeEnd)>? ranges, CancellationToken cancellationToken) =>
         store.Usage(request, ranges, cancellationToken);
+
+    /// <inheritdoc cref="ChangeScan"/>
+    public ChangePage FindChanges(ChangeQuery query, CancellationToken cancellationToken) =>
+        ChangeScan.Find(store, query, cancellationToken);
 
     public EtcdError? HashKv(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default) =>
         store.HashKv(revision, out hash, cancellationToken);

@@ -2,6 +2,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
@@ -88,6 +89,9 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
         new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
     public static readonly GrpcMethod<UsageRequest, UsageResponse> Usage = new("/spacepb.Space/Usage", UsageResponse.Parser);
+    public static readonly GrpcMethod<HistoryRequest, HistoryResponse> ListHistory = new("/historypb.History/List", HistoryResponse.Parser);
+    public static readonly GrpcMethod<MomentRequest, MomentResponse> FindMoment = new("/historypb.History/Find", MomentResponse.Parser);
+    public static readonly GrpcMethod<PastRequest, PastResponse> ReadPast = new("/historypb.History/Read", PastResponse.Parser);
     public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);
     public static readonly GrpcMethod<MetricsRequest, MetricsResponse> Metrics = new("/monitorpb.Monitor/Metrics", MetricsResponse.Parser);
     public static readonly GrpcMethod<CompareDataRequest, CompareDataResponse> CompareData =

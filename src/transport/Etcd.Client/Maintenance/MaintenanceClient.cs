@@ -2,6 +2,7 @@ using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
@@ -140,6 +141,16 @@ public sealed class MaintenanceClient
     private Task<AlarmResponse> DeactivateAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken) =>
         _connection.SendAsync(MaintenanceMethods.Alarm,
             new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = memberId, Alarm = alarm }, Calls.Repeatable, cancellationToken);
+
+    /// <summary>The changes of keys, newest first. Go's etcd responds to this and the next two with <c>Unimplemented</c>.</summary>
+    internal IAsyncEnumerable<HistoryResponse> ListHistoryAsync(HistoryRequest request, CancellationToken cancellationToken) =>
+        _connection.StreamAsync(_connection, MaintenanceMethods.ListHistory, request, Calls.Repeatable, cancellationToken);
+
+    internal Task<MomentResponse> FindMomentAsync(MomentRequest request, CancellationToken cancellationToken) =>
+        _connection.SendAsync(MaintenanceMethods.FindMoment, request, Calls.Repeatable, cancellationToken);
+
+    internal IAsyncEnumerable<PastResponse> ReadPastAsync(PastRequest request, CancellationToken cancellationToken) =>
+        _connection.StreamAsync(_connection, MaintenanceMethods.ReadPast, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>Lets a fenced cluster take writes again.</summary>
     internal Task<UnfenceResponse> UnfenceAsync(CancellationToken cancellationToken) =>

@@ -4,6 +4,7 @@ using Etcdctl.Commands.Checks;
 using Etcdctl.Commands.Clients;
 using Etcdctl.Commands.Doctor;
 using Etcdctl.Commands.Encryption;
+using Etcdctl.Commands.History;
 using Etcdctl.Commands.LocalConsole;
 using Etcdctl.Commands.Transactions;
 using Etcdctl.Globals;
@@ -27,6 +28,6 @@ internal static class RootCommand
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
             EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create(), ConsoleCommand.Create(),
-            InvitationCommands.Create(), DuCommand.Create());
+            InvitationCommands.Create(), DuCommand.Create(), HistoryCommand.Create());
     }
 }

@@ -21,5 +21,7 @@ internal sealed class LocalTime(Terminal terminal)
 
     public string Print(DateTimeOffset time) => TypedTime.Print(time, Zone);
 
+    public string PrintSecond(DateTimeOffset time) => TypedTime.PrintSecond(TimeZoneInfo.ConvertTime(time, Zone));
+
     public string Print(Mark mark) => $"{Print(mark.Time)} (revision {mark.Revision})";
 }

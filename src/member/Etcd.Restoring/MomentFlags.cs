@@ -26,7 +26,7 @@ internal static class MomentFlags
         {
             Timeline = (int?)Positive(flags, "timeline", int.MaxValue),
             Revision = Positive(flags, "rev", long.MaxValue),
-            Time = flags.IsChanged("at") ? ReadTime(flags.Text("at"), run.Terminal) : null,
+            Time = ReadTime(run, "at"),
         };
     }
 
@@ -45,15 +45,17 @@ internal static class MomentFlags
         throw CommandRun.BadArguments(isSplit ? "too many arguments; put a time with spaces in quotes: --at \"10m ago\"" : $"use: {usage}");
     }
 
-    private static DateTimeOffset ReadTime(string text, Terminal terminal)
+    /// <returns>Null if the flag is not given.</returns>
+    public static DateTimeOffset? ReadTime(CommandRun run, string name)
     {
+        string text = run.Flags.Text(name);
         try
         {
-            return new LocalTime(terminal).Parse(text);
+            return run.Flags.IsChanged(name) ? new LocalTime(run.Terminal).Parse(text) : null;
         }
         catch (FormatException problem)
         {
-            throw CommandRun.BadArguments($"--at {GoString.Quote(text)}: {problem.Message}");
+            throw CommandRun.BadArguments($"--{name} {GoString.Quote(text)}: {problem.Message}");
         }
     }
 }

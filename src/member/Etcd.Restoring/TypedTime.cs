@@ -78,13 +78,13 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone, A
         DateTimeOffset time = InZone(wall, calendar);
         // For journalctl "yesterday" is the start of that day, and for date it is 24 hours ago.
         if (!calendar.Groups["hour"].Success && !calendar.Groups["year"].Success)
-            tell($"\"{calendar.Value}\" is {Print(time)}");
+            tell($"\"{calendar.Value}\" is {PrintSecond(time)}");
         else if (AbbreviationOf(calendar) is { } name && ZoneAbbreviations.OffsetsOf(name).Length > 1)
-            tell($"{name} is taken for this machine's zone: {Print(time)}");
+            tell($"{name} is taken for this machine's zone: {PrintSecond(time)}");
         return time;
     }
 
-    private static string Print(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
+    public static string PrintSecond(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
 
     private DateTime WallClock(Match match)
     {
@@ -155,7 +155,7 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone, A
         DateTimeOffset[] real = Array.FindAll(readings, reading => meant.GetUtcOffset(reading) == reading.Offset);
         if (real is [var only])
             return only;
-        IEnumerable<string> choices = readings.Select(static each => $"\"{Print(each)}\"");
+        IEnumerable<string> choices = readings.Select(static each => $"\"{PrintSecond(each)}\"");
         string problem = real.Length == 0 ? "skipped that time" : "showed that time twice";
         throw new FormatException($"the clocks of {meant.Id} {problem}; write {string.Join(" or ", choices)}");
     }

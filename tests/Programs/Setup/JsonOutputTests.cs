@@ -48,6 +48,7 @@ public sealed class JsonOutputTests
         new("etcdctl client remove app", Changed),
         new("etcdctl archive status", "\"url\":"),
         new("etcdctl archive revert $URL $KEY --prefix k --rev 2 --yes", Changed, "\"key\":\"aw==\",\"action\":\"change\""),
+        new("etcdctl history k --limit 1", "\"user\":\"root\"", "\"action\":\"change\""),
         new("etcdctl archive unfence", Unchanged),
         new("etcdctl encryption rotate", "\"members\":"),
         new("etcdctl encryption status --wait", "\"members\":"),

@@ -1,87 +1,77 @@
 using System.Runtime.CompilerServices;
 using Etcd.Client;
-using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
-using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
 namespace Etcdctl.Commands.Archive;
 
 /// <summary>A key that is not as it was.</summary>
 /// <param name="Past">Null if it did not exist.</param>
-/// <param name="SeenRevision">Of its last change in the cluster; 0 if it does not exist there.</param>
-internal sealed record KeyDifference(ByteString Key, KeyValue? Past, long SeenRevision)
+/// <param name="Present">Null if it does not exist in the cluster.</param>
+internal sealed record KeyDifference(ByteString Key, KeyValue? Past, KeyValue? Present)
 {
+    /// <summary>Of its last change in the cluster; 0 if it does not exist there.</summary>
+    public long SeenRevision => Present?.ModRevision ?? 0;
+
+    /// <summary>A later write has replaced the change that is to be undone.</summary>
+    public bool IsOverwritten { get; init; }
+
     public static bool AreEqual(KeyValue? past, KeyValue? present) => past?.Value == present?.Value && past?.Lease == present?.Lease;
 }
 
-/// <summary>Compares a range of the past with the cluster, holding one chunk of each at a time.</summary>
-/// <param name="revision">The cluster is read at this revision.</param>
-/// <param name="followsCompaction">If a compaction overtakes that revision, the rest is read at the newest. Otherwise that fails.</param>
-internal sealed class Difference(KvClient kv, KeyRange range, long revision, bool followsCompaction)
+/// <summary>Compares a range of the past with the cluster, holding one page of each at a time.</summary>
+internal sealed class Difference(RangePages cluster, KeyRange range)
 {
-    private const int MostKeysPerPage = 2048, PageBytes = 2 << 20;
-
-    private long _revision = revision;
-    private int _keysPerPage = 16;
-
     /// <summary>Keys of both sides so far. Any thread.</summary>
     public long Compared { get; private set; }
 
+    /// <param name="past">All keys of the range, as puts.</param>
     public async IAsyncEnumerable<KeyDifference> FindAsync(
-        IEnumerable<IReadOnlyList<KeyValue>> past, [EnumeratorCancellation] CancellationToken cancellationToken)
+        IAsyncEnumerable<IReadOnlyList<Event>> past, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ByteString from = range.Key;
-        // Each chunk bounds the reads that go with it: Go's etcd counts all keys of a range for every page.
-        foreach (IReadOnlyList<KeyValue> chunk in past.Append([]))
+        // Each page bounds the reads that go with it: Go's etcd counts all keys of a range for every read.
+        await foreach (IReadOnlyList<Event> page in past.Append([]))
         {
-            ByteString end = chunk.Count > 0 ? After(chunk[^1].Key) : range.End;
-            int next = 0;
-            await foreach (KeyValue present in ReadAsync(from, end, cancellationToken))
+            ByteString end = page.Count > 0 ? RangePages.After(page[^1].Kv.Key) : range.End;
+            await foreach ((Event? before, KeyValue? present) in PairAsync(page, from, end, cancellationToken))
             {
-                for (; next < chunk.Count && chunk[next].Key.Span.SequenceCompareTo(present.Key.Span) < 0; Compared++)
-                    yield return Missing(chunk[next++]);
-                KeyValue? before = next < chunk.Count && chunk[next].Key == present.Key ? chunk[next++] : null;
-                Compared++;
-                if (!KeyDifference.AreEqual(before, present))
-                    yield return new KeyDifference(present.Key, before, present.ModRevision);
+                if (!KeyDifference.AreEqual(before?.Kv, present))
+                    yield return new KeyDifference((present ?? before!.Kv).Key, before?.Kv, present);
             }
-            for (; next < chunk.Count; Compared++)
-                yield return Missing(chunk[next++]);
             from = end;
         }
     }
 
-    private static KeyDifference Missing(KeyValue past) => new(past.Key, past, SeenRevision: 0);
-
-    private static ByteString After(ByteString key) => UnsafeByteOperations.UnsafeWrap((byte[])[.. key.Span, 0]);
-
-    private async IAsyncEnumerable<KeyValue> ReadAsync(
-        ByteString from, ByteString end, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Finds the keys of one revision's changes that are not as they were before it.</summary>
+    public async IAsyncEnumerable<KeyDifference> FindToUndoAsync(
+        IAsyncEnumerable<IReadOnlyList<Event>> changes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (from != end || end.Span is [0])
+        await foreach (IReadOnlyList<Event> page in changes)
         {
-            var request = new RangeRequest { Key = from, RangeEnd = end, Limit = _keysPerPage };
-            RangeResponse page = await RateLimits.WaitOutAsync(() => ReadPageAsync(request, cancellationToken), cancellationToken);
-            foreach (KeyValue pair in page.Kvs)
-                yield return pair;
-            if (!page.More)
-                break;
-            from = After(page.Kvs[^1].Key);
-            _keysPerPage = Math.Clamp(page.CalculateSize() > PageBytes ? _keysPerPage / 2 : _keysPerPage * 2, 1, MostKeysPerPage);
+            await foreach ((Event? change, KeyValue? present) in
+                PairAsync(page, page[0].Kv.Key, RangePages.After(page[^1].Kv.Key), cancellationToken))
+            {
+                KeyValue? left = change?.Type == Event.Types.EventType.Put ? change.Kv : null;
+                if (change is not null && !KeyDifference.AreEqual(change.PrevKv, left) && !KeyDifference.AreEqual(change.PrevKv, present))
+                    yield return new KeyDifference(change.Kv.Key, change.PrevKv, present) { IsOverwritten = !KeyDifference.AreEqual(left, present) };
+            }
         }
     }
 
-    private async Task<RangeResponse> ReadPageAsync(RangeRequest request, CancellationToken cancellationToken)
+    /// <summary>Each key that the page or the cluster has, in order.</summary>
+    private async IAsyncEnumerable<(Event? Past, KeyValue? Present)> PairAsync(
+        IReadOnlyList<Event> page, ByteString from, ByteString end, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        try
+        int next = 0;
+        await foreach (KeyValue present in cluster.ReadAsync(from, end, cancellationToken).SelectMany(static pairs => pairs))
         {
-            return await kv.RangeAsync(new RangeRequest(request) { Revision = _revision }, cancellationToken);
+            for (; next < page.Count && page[next].Kv.Key.Span.SequenceCompareTo(present.Key.Span) < 0; Compared++)
+                yield return (page[next++], null);
+            Compared++;
+            yield return (next < page.Count && page[next].Kv.Key == present.Key ? page[next++] : null, present);
         }
-        catch (EtcdClientException problem) when (followsCompaction && problem.Is(EtcdError.Compacted))
-        {
-            _revision = 0;
-            return await kv.RangeAsync(request, cancellationToken);
-        }
+        for (; next < page.Count; Compared++)
+            yield return (page[next++], null);
     }
 }

@@ -1,11 +1,10 @@
 using Etcd.Client;
 using Etcd.Protocol.Errors;
-using Etcd.Store.Lease;
 
 namespace Etcdctl.Commands.Archive;
 
 /// <summary>Which leases of a past moment the cluster still has.</summary>
-internal sealed class PastLeases(LeaseClient cluster, Lessor past)
+internal sealed class PastLeases(LeaseClient cluster)
 {
     private const int MostRemembered = 100_000;
 
@@ -21,12 +20,11 @@ internal sealed class PastLeases(LeaseClient cluster, Lessor past)
     }
 
     /// <summary>With its id and its whole time to live.</summary>
-    public async Task GrantAgainAsync(long id, CancellationToken cancellationToken)
+    public async Task GrantAgainAsync(long id, long seconds, CancellationToken cancellationToken)
     {
         try
         {
-            if (past.TimeToLive(id, withKeys: false, TimeSpan.Zero) is { } lease)
-                await cluster.GrantAsync(lease.GrantedSeconds, id, cancellationToken);
+            await cluster.GrantAsync(seconds, id, cancellationToken);
         }
         catch (EtcdClientException problem) when (problem.Is(EtcdError.LeaseExists))
         {

@@ -1,5 +1,5 @@
 using Etcd.Cli;
-using Etcd.Cli.Text;
+using Etcdctl.Commands.History;
 using Google.Protobuf;
 
 namespace Etcdctl.Commands.Archive;
@@ -9,17 +9,21 @@ internal enum Outcome
     /// <summary>Or would be, without <c>--yes</c>.</summary>
     Reverted,
     ChangedMeanwhile,
+
+    /// <summary>Written again after the change that is undone.</summary>
+    Overwritten,
     LeaseEnded,
     TooLarge,
 }
 
-/// <summary>Prints a line for each key, and counts them. It never prints a value: those are often secrets.</summary>
+/// <summary>Prints a line for each key, and counts them.</summary>
+/// <param name="showsValues">Only if that was asked for, because values are often secrets.</param>
 /// <param name="keepsKeys">Keeps the keys for <see cref="WriteTo"/> instead of printing them.</param>
-internal sealed class RevertReport(ProgressLine output, bool isApplied, bool keepsKeys)
+internal sealed class RevertReport(ProgressLine output, bool isApplied, bool showsValues, bool keepsKeys)
 {
     private readonly long[] _outcomes = new long[Enum.GetValues<Outcome>().Length];
     private readonly HashSet<ByteString> _skipped = [];
-    private readonly List<(string Base64, string Action, string? Reason)> _keys = [];
+    private readonly List<(string Base64, string Action, string? Reason, string? Value, string? PresentValue)> _keys = [];
     private long _created, _changed, _deleted;
 
     public long this[Outcome outcome] => _outcomes[(int)outcome];
@@ -44,28 +48,35 @@ internal sealed class RevertReport(ProgressLine output, bool isApplied, bool kee
         (string action, string? reason) = outcome switch
         {
             Outcome.ChangedMeanwhile => ("skip", "it has changed meanwhile"),
+            Outcome.Overwritten => ("skip", "a later change has replaced this one"),
             Outcome.LeaseEnded => ("skip", $"its lease {difference.Past!.Lease:x} has ended"),
             Outcome.TooLarge => ("skip", "with its comparison it exceeds the cluster's --max-request-bytes"),
             _ when difference.Past is null => (Count(ref _deleted, "delete"), null),
             _ when difference.SeenRevision == 0 => (Count(ref _created, "create"), null),
             _ => (Count(ref _changed, "change"), null),
         };
+        KeyDifference? shown = showsValues && outcome == Outcome.Reverted ? difference : null;
         if (keepsKeys)
-            _keys.Add((difference.Key.ToBase64(), action, reason));
-        else
-            output.Print($"{action,-8}{Print(difference.Key)}{(reason is null ? "" : $" ({reason})")}");
+        {
+            _keys.Add((difference.Key.ToBase64(), action, reason, shown?.Past?.Value.ToBase64(), shown?.Present?.Value.ToBase64()));
+            return;
+        }
+        output.Print($"{action,-8}{ChangeText.Key(difference.Key)}{(reason is null ? "" : $" ({reason})")}");
+        foreach (string line in ChangeText.Difference(shown?.Present, shown?.Past))
+            output.Print($"    {line}");
     }
 
     public JsonResult WriteTo(JsonResult json) => json.Member("changed", isApplied && this[Outcome.Reverted] > 0)
-        .Objects("keys", _keys, key => json.Member("key", key.Base64).Member("action", key.Action).Member("reason", key.Reason));
+        .Objects("keys", _keys, key =>
+        {
+            json.Member("key", key.Base64).Member("action", key.Action).Member("reason", key.Reason);
+            if (showsValues)
+                json.Member("value", key.Value).Member("presentValue", key.PresentValue);
+        });
 
     private static string Count(ref long counter, string action)
     {
         counter++;
         return action;
     }
-
-    /// <summary>In quotes if it could be taken for several lines or words, or would command the terminal.</summary>
-    private static string Print(ByteString key) =>
-        GoString.Quote(key.Span) is var quoted && quoted.AsSpan().ContainsAny('\\', ' ') ? quoted : quoted[1..^1];
 }

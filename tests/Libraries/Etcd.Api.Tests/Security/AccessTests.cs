@@ -4,6 +4,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -137,6 +138,11 @@ public sealed class AccessTests
         new("/trafficpb.Traffic/Top", Needs.Monitor, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),
         new("/spacepb.Space/Usage", Needs.AnyUser, new Etcd.Protocol.Space.UsageRequest()),
         new("/spacepb.Space/Usage", Needs.Monitor, new Etcd.Protocol.Space.UsageRequest { Prefix = Bytes("d") }),
+        new("/historypb.History/List", Needs.RightsOnKeys, new HistoryRequest { Key = Bytes("denied") }),
+        new("/historypb.History/List", Needs.RightsOnKeys, new HistoryRequest { Key = Bytes("app/a"), RangeEnd = Bytes("\0") }),
+        new("/historypb.History/Find", Needs.RightsOnKeys, new MomentRequest { Key = Bytes("denied"), UnixMillis = 1 }),
+        new("/historypb.History/Read", Needs.RightsOnKeys, new PastRequest { Key = Bytes("denied"), Revision = 1 }),
+        new("/historypb.History/Read", Needs.RightsOnKeys, new PastRequest { Key = Bytes("app/a"), RangeEnd = Bytes("\0"), Revision = 1 }),
         new("/grpc.health.v1.Health/Check", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/List", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/Watch", Needs.Nothing, new Empty()),

@@ -155,9 +155,10 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
     {
         long seen = (await Kv.PutAsync("/overtaken/a", "1", Token)).Header.Revision;
         await Kv.CompactAsync((await Kv.PutAsync("/overtaken/a", "2", Token)).Header.Revision, isPhysical: false, Token);
-        var difference = new Difference(Kv, KeyRange.Prefix("/overtaken/"), seen, followsCompaction: false);
+        var difference = new Difference(new RangePages(Kv, seen, followsCompaction: false), KeyRange.Prefix("/overtaken/"));
 
-        var failure = await Assert.ThrowsAsync<EtcdClientException>(() => difference.FindAsync([], Token).ToListAsync(Token).AsTask());
+        var failure = await Assert.ThrowsAsync<EtcdClientException>(
+            () => difference.FindAsync(AsyncEnumerable.Empty<IReadOnlyList<Event>>(), Token).ToListAsync(Token).AsTask());
 
         Assert.True(failure.Is(EtcdError.Compacted));
     }

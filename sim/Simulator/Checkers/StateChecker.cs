@@ -254,6 +254,10 @@ internal sealed class StateChecker(World world)
         return after;
     }
 
+    /// <returns>The entry that has made a revision; null if no member of this cluster has reported it.</returns>
+    public Entry? EntryOf(long revision) =>
+        _model.FindIndex(state => state.Revision == revision) is > 0 and var index ? _results.GetValueOrDefault((ulong)index)?.Entry : null;
+
     /// <returns>Null unless the entry changes keys or leases.</returns>
     public static IMessage? ReadRequest(Entry entry) => ChangeOf(ReadLogged(entry));
 

@@ -125,6 +125,7 @@ internal sealed class SimCall(EtcdApi api, ClientConnection connection, string m
     {
         "Lock" => "v3lockpb",
         "Election" => "v3electionpb",
+        "History" => "historypb",
         _ => "etcdserverpb",
     };
 

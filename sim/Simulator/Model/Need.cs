@@ -1,6 +1,7 @@
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Elections;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Monitoring;
@@ -54,6 +55,9 @@ internal abstract record Need
     public static IEnumerable<Need> Of(IMessage request, KeySpace state) => request switch
     {
         RangeRequest range => [Read(range.Key, range.RangeEnd)],
+        HistoryRequest history => [Read(history.Key, history.RangeEnd)],
+        MomentRequest moment => [Read(moment.Key, moment.RangeEnd)],
+        PastRequest past => [Read(past.Key, past.RangeEnd)],
         WatchCreateRequest watch => [Read(watch.Key, watch.RangeEnd)],
         PutRequest put => [Write(put.Key), .. OfLease(put.Lease, state, writes: true), .. put.PrevKv ? [Read(put.Key)] : (Need[])[]],
         DeleteRangeRequest { Key: var key, RangeEnd: var end } delete =>

@@ -143,6 +143,8 @@ internal sealed class ClusterRun
             _archive?.Check();
         if (!Failed())
             _world.Audit?.Check(_world.Members);
+        if (!Failed())
+            new HistoryChecker(_world).Check();
         if (!Failed() && _plan.ChecksLeadership)
             new LeadershipChecker(_world).Check();
         if (!Failed() && (_plan.Rebuild == RebuildKind.None || _world.Former is not null))

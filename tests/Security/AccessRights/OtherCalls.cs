@@ -1,6 +1,7 @@
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.History;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
@@ -8,6 +9,7 @@ using Etcd.Protocol.Security;
 using Etcd.Protocol.Space;
 using Etcd.Protocol.Traffic;
 using Etcd.Simulation.Rights;
+using Google.Protobuf;
 
 namespace AccessRights;
 
@@ -29,6 +31,10 @@ internal static class OtherCalls
         new("Cluster/MemberAdd", new MemberAddRequest()),
         new("Encryption/Status", new EncryptionStatusRequest()),
         new("Encryption/Rotate", new EncryptionRotateRequest()),
+        new("History/Find", new MomentRequest { Key = ByteString.CopyFromUtf8("a"), UnixMillis = 1 }),
+        new("History/List", new HistoryRequest { Key = ByteString.CopyFromUtf8("a"), PrevKv = true }),
+        new("History/List", new HistoryRequest { Key = ByteString.CopyFromUtf8("a"), RangeEnd = ByteString.CopyFrom(0) }),
+        new("History/Read", new PastRequest { Key = ByteString.CopyFromUtf8("a"), Revision = 1 }),
         new("Invitations/Invite", new InviteRequest()),
         new("Invitations/List", new ListInvitationsRequest()),
         new("Invitations/Withdraw", new WithdrawRequest()),

@@ -47,7 +47,7 @@ internal sealed class ClusterPast(Invocation invocation, EtcdClient client, Prog
     /// <returns>Null if the failure is not about the archive.</returns>
     private static string? CauseOf(EtcdClientException failure) => failure.Code switch
     {
-        StatusCode.Unimplemented => $"{failure.Endpoint} reads no archive: it is Go's etcd, an earlier release or a proxy",
+        StatusCode.Unimplemented => $"{failure.Endpoint} runs Go's etcd or an earlier release, which reads no archive",
         StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.Aborted => failure.Description.Replace("etcdserver: ", ""),
         _ => null,
     };

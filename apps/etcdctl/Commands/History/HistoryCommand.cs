@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Foundation;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.History;
 using Etcd.Restoring;
 using Etcdctl.Cli;
@@ -56,7 +57,7 @@ internal static class HistoryCommand
         }
         catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
         {
-            string cause = $"{failure.Endpoint} is Go's etcd, an earlier release or a proxy";
+            string cause = $"{failure.Endpoint} runs Go's etcd or an earlier release";
             if (request.SinceMillis != 0 || request.UntilMillis != 0)
                 throw new ExitException(ExitCode.Error, $"{cause}, which knows no times; use --rev instead of --since and --until");
             await report.AddAsync(new WatchedHistory(client, request, cause, invocation.Interrupted).ReadAsync());

@@ -36,6 +36,7 @@ public sealed class GrpcProxy : ICallGate, IAsyncDisposable
             .. new ClusterForwarder(upstream, _registration, options.AdvertiseClientUrl).Methods,
             .. new SharedWatches(upstream, keys, registry).Methods,
             .. new SpaceForwarder(upstream, keys).Methods,
+            .. new HistoryForwarder(upstream, keys).Methods,
             .. PassedMethods.All(upstream),
         ]);
     }

@@ -31,7 +31,8 @@ internal sealed record Door(string Name, string Url, Wire Wire)
         ? !access.IsOn || !IsForApplications(method)
         : access.IsOn && PassesCertificate && Wire != Wire.Grpc;
 
-    private static bool IsForApplications(string method) => method.Split('/')[0] is "KV" or "Watch" or "Lease" or "Lock" or "Election"
+    private static bool IsForApplications(string method) =>
+        method.Split('/')[0] is "KV" or "Watch" or "Lease" or "Lock" or "Election" or "History"
         || method is "Auth/Authenticate" or "Maintenance/Alarm" or "Maintenance/Status" or "Cluster/MemberList";
 }
 

@@ -9,7 +9,10 @@ namespace Etcd.Api;
 internal static class FencedRoutes
 {
     private static readonly string[] s_services =
-        ["/etcdserverpb.KV/", "/etcdserverpb.Watch/", "/etcdserverpb.Lease/", "/v3lockpb.Lock/", "/v3electionpb.Election/"];
+    [
+        "/etcdserverpb.KV/", "/etcdserverpb.Watch/", "/etcdserverpb.Lease/", "/v3lockpb.Lock/", "/v3electionpb.Election/",
+        "/historypb.History/",
+    ];
 
     /// <summary>Whether the call is about keys or leases.</summary>
     public static bool IsAboutData(ServerCall call) =>

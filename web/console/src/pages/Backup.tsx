@@ -89,8 +89,8 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
       {newest && (
         <section aria-labelledby="use" class="backup-use">
           <h2 id="use">Use it</h2>
-          <p>Show the keys below a prefix that were deleted in the last ten minutes; with <code>--yes</code>, bring them back:</p>
-          <Command text={`etcdctl archive revert ${word} --prefix /app/ --only-missing --at '10m ago'`} />
+          <p>To bring back one key, open it under Keys and restore a version. For many, this lists each change with the command that undoes it:</p>
+          <Command text="etcdctl history --prefix /app/" />
           <p>Make a snapshot of the newest moment:</p>
           <Command text={`etcdutl archive export ${word} snapshot.db`} />
         </section>

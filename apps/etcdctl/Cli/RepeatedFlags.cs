@@ -26,5 +26,6 @@ internal static class RepeatedFlags
     public static bool IsGlobal(Invocation invocation, Flag flag) => invocation.Command.GlobalFlags().Find(flag.Name) is not null;
 
     private static bool IsFromEnvironment(Invocation invocation, Flag flag) =>
-        IsGlobal(invocation, flag) && invocation.Terminal.Environment.GetValueOrDefault(EnvironmentFlags.VariableOf(flag)) == flag.Values[0];
+        IsGlobal(invocation, flag)
+        && invocation.Terminal.Environment.GetValueOrDefault(EnvironmentFlags.VariableOf(flag)) == flag.Values[0];
 }

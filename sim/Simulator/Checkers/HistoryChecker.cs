@@ -79,20 +79,23 @@ internal sealed class HistoryChecker(World world)
         if (listed.Length > request.Limit || !revisions.SequenceEqual(revisions.Distinct().OrderDescending())
             || !expected.SequenceEqual(revisions.Where(IsKnown)) || (responses[^1].NextRevision > 0 && listed.Length < request.Limit))
         {
-            return $"it lists {string.Join(' ', revisions)} with the gaps {string.Join<HistoryGap>(' ', gaps)}, not {string.Join(' ', expected)}";
+            return $"it lists {string.Join(' ', revisions)} with the gaps {string.Join<HistoryGap>(' ', gaps)}, "
+                + $"not {string.Join(' ', expected)}";
         }
         if (listed.Any(each => each.Revision < machine.Running?.Kv.CompactedRevision && each.Events[0].PrevKv is not null))
             world.Reached.Add("history from the archive");
         return gaps.Select(JudgeGap).Concat(listed.Where(each => each.Revision > world.Log.MissingUpTo)
-            .Select(each => JudgeEvents(request, each, isWhole: IsKnown(each.Revision)) ?? JudgeAuthor(each))).OfType<string>().FirstOrDefault();
+            .Select(each => JudgeEvents(request, each, isWhole: IsKnown(each.Revision)) ?? JudgeAuthor(each)))
+            .OfType<string>().FirstOrDefault();
     }
 
     /// <summary>The retention only takes revisions away, so what the archive has after the call, it had during it.</summary>
     private string? JudgeGap(HistoryGap gap)
     {
-        IEnumerable<RecoverableSpan> spans = world.Bucket is null ? [] : Restored.Timelines(world.Bucket.Objects) is [.., var own] ? own.Spans : [];
-        return !gap.Failed && spans.Any(span => Math.Max(span.From.Revision + 1, gap.FirstRevision) <= Math.Min(span.To.Revision, gap.LastRevision))
-            && world.Leader?.Running?.History is not null
+        IEnumerable<RecoverableSpan> spans =
+            world.Bucket is null ? [] : Restored.Timelines(world.Bucket.Objects) is [.., var own] ? own.Spans : [];
+        return !gap.Failed
+            && spans.Any(span => Math.Max(span.From.Revision + 1, gap.FirstRevision) <= Math.Min(span.To.Revision, gap.LastRevision))
             ? $"the archive has revisions of the gap {gap}"
             : null;
     }
@@ -108,7 +111,8 @@ internal sealed class HistoryChecker(World world)
         if (!isRight)
             return $"revision {changes.Revision} is {RevisionLog.Words(logged)}, not {changes}";
         return changes.Events.FirstOrDefault(change => change.PrevKv is { } previous && previous.ModRevision > world.Log.MissingUpTo
-            && world.Log.At(previous.Key.ToStringUtf8(), changes.Revision - 1)?.Change != RevisionLog.ToChange(new() { Kv = previous })) is { } wrong
+            && world.Log.At(previous.Key.ToStringUtf8(), changes.Revision - 1)?.Change != RevisionLog.ToChange(new() { Kv = previous }))
+            is { } wrong
             ? $"the previous pair of {wrong} is another"
             : null;
     }

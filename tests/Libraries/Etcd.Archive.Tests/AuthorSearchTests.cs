@@ -30,7 +30,8 @@ public sealed class AuthorSearchTests
     [InlineData("ann:revoke=8 bob:revoke=7", 1, "delete", 1, "bob")]
     [InlineData("ann:delete bob:revoke=7", 1, "delete", 1, null)]
     [InlineData("ann:other", 1, "1", 1, null)]
-    public void Author_AmongTheEntriesOfASecond_IsNamedOnlyWithoutDoubt(string entries, int revisions, string change, int place, string? user)
+    public void Author_AmongTheEntriesOfASecond_IsNamedOnlyWithoutDoubt(
+        string entries, int revisions, string change, int place, string? user)
     {
         string[] words = entries.Split(' ');
         var changes = new RevisionChanges { Revision = FirstRevision + place };

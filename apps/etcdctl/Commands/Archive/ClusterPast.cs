@@ -29,7 +29,8 @@ internal sealed class ClusterPast(Invocation invocation, EtcdClient client, Prog
         IPast? stored = await IsStoredAsync(wanted) ? new StoredPast(client.Kv, wanted, description, _interrupted) : null;
         if (stored is not null && !needsLeases)
             return stored;
-        var archived = new MemberPast(client.Maintenance, wanted, description, each => HistoryCommand.Show(progress, each, _time), _interrupted);
+        var archived = new MemberPast(
+            client.Maintenance, wanted, description, each => HistoryCommand.Show(progress, each, _time), _interrupted);
         try
         {
             await archived.OpenAsync();
@@ -40,7 +41,8 @@ internal sealed class ClusterPast(Invocation invocation, EtcdClient client, Prog
             await archived.DisposeAsync();
             string what = wanted.OnlyChanged ? $"the state before revision {revision}" : $"revision {revision}";
             return stored ?? throw new ArchiveException(
-                ArchiveError.Rejected, $"{what} is compacted, and {cause}", $"`etcdctl history` shows what is known; or, {WithUrl}", failure);
+                ArchiveError.Rejected, $"{what} is compacted, and {cause}",
+                $"`etcdctl history` shows what is known; or, {WithUrl}", failure);
         }
     }
 

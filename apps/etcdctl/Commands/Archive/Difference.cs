@@ -54,7 +54,10 @@ internal sealed class Difference(RangePages cluster, KeyRange range)
             {
                 KeyValue? left = change?.Type == Event.Types.EventType.Put ? change.Kv : null;
                 if (change is not null && !KeyDifference.AreEqual(change.PrevKv, left) && !KeyDifference.AreEqual(change.PrevKv, present))
-                    yield return new KeyDifference(change.Kv.Key, change.PrevKv, present) { IsOverwritten = !KeyDifference.AreEqual(left, present) };
+                {
+                    bool isOverwritten = !KeyDifference.AreEqual(left, present);
+                    yield return new KeyDifference(change.Kv.Key, change.PrevKv, present) { IsOverwritten = isOverwritten };
+                }
             }
         }
     }

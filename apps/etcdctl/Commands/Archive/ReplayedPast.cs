@@ -50,7 +50,8 @@ internal sealed class ReplayedPast(ScratchFolder scratch, ReplayedState state, P
             ReplayedState state = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
             long revision = state.Kv.CurrentRevision;
             return new ReplayedPast(
-                scratch, state, new PastRequest(wanted) { Revision = revision }, plan.Timeline.Name.Number, archive.Describe(plan, revision));
+                scratch, state, new PastRequest(wanted) { Revision = revision }, plan.Timeline.Name.Number,
+                archive.Describe(plan, revision));
         }
         catch
         {

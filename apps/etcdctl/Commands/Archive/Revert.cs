@@ -16,7 +16,8 @@ namespace Etcdctl.Commands.Archive;
 /// <param name="since">The revision of <c>--unchanged-since</c>.</param>
 internal sealed class Revert(Invocation invocation, EtcdClient client, ProgressLine progress, KeyRange range, Regex? match, long? since)
 {
-    private const string PreviewAgain = $"run the command without --{Yes} and --{Since}: it shows the present difference, and prints a new command";
+    private const string PreviewAgain =
+        $"run the command without --{Yes} and --{Since}: it shows the present difference, and prints a new command";
 
     private readonly bool _isApplied = invocation.Flags.IsOn(Yes), _regrants = invocation.Flags.IsOn(Regrant);
     private readonly bool _isOnlyMissing = invocation.Flags.IsOn(OnlyMissing), _isUndo = invocation.Flags.IsChanged(Undo);

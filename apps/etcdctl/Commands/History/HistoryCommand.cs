@@ -101,7 +101,8 @@ internal static class HistoryCommand
         string keys = !invocation.Flags.IsOn("prefix") ? ShellLine.Of($"--key-name={name}")
             : name.Length == 0 ? "--all-keys"
             : ShellLine.Of($"--prefix={name}");
-        string[] flags = [.. RepeatedFlags.Of(invocation, flag => flag.Name != "write-out" && RepeatedFlags.IsGlobal(invocation, flag)), keys];
+        string[] flags =
+            [.. RepeatedFlags.Of(invocation, flag => flag.Name != "write-out" && RepeatedFlags.IsGlobal(invocation, flag)), keys];
         return ShellLine.Of($"etcdctl archive revert {flags:ready} --undo=");
     }
 }

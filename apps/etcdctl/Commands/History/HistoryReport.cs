@@ -42,10 +42,11 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
 
     public void Finish()
     {
+        string earlier = _revisions + _gaps.Count > 0 ? "earlier " : "";
         if (_nextRevision > 0)
             Print($"There may be earlier changes: add --rev={_nextRevision}, or raise --limit.");
         else if (_gaps is not [.., { FirstRevision: 0 }])
-            Print($"There is no {(_revisions + _gaps.Count > 0 ? "earlier " : "")}change{(request.SinceMillis != 0 ? " since that time" : "")}.");
+            Print($"There is no {earlier}change{(request.SinceMillis != 0 ? " since that time" : "")}.");
         invocation.Report(json => json
             .Objects("changes", _kept, each => WriteTo(json, each.Changes, each.Undo))
             .Objects("gaps", _gaps, gap => json

@@ -81,7 +81,8 @@ internal sealed class WatchedHistory(EtcdClient client, HistoryRequest request, 
     }
 
     private async Task<bool> HasUnseenAsync(long seen, long newest) =>
-        (await RangeAsync(new RangeRequest { MinModRevision = seen + 1, MaxModRevision = newest, Limit = 1, KeysOnly = true })).Kvs.Count > 0;
+        (await RangeAsync(new RangeRequest { MinModRevision = seen + 1, MaxModRevision = newest, Limit = 1, KeysOnly = true }))
+            .Kvs.Count > 0;
 
     private void Add(Event change)
     {

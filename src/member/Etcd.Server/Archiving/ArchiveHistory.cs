@@ -48,18 +48,23 @@ public sealed class ArchiveHistory
 
     /// <inheritdoc cref="ChangeLookup.FindAsync"/>
     public Task<(Mark? Before, Mark? After)> FindMarksAsync(DateTimeOffset time, string user, CancellationToken cancellationToken) =>
-        LookUpAsync(revision: 0, user, (timeline, head, limit) => new ChangeLookup(timeline, head, limit).FindAsync(time), cancellationToken);
+        LookUpAsync(
+            revision: 0, user, (timeline, head, limit) => new ChangeLookup(timeline, head, limit).FindAsync(time), cancellationToken);
 
     /// <summary>Finds a time as a restore does.</summary>
     /// <returns>Null if the archive has not reached it yet.</returns>
     public Task<RecoveryPlan?> PlanAsync(DateTimeOffset time, string user, CancellationToken cancellationToken) =>
-        LookUpAsync(revision: 0, user, async (_, _, limit) => await ReadTimelineAsync(limit) is var timeline && timeline.Head.Mark.Time < time
-            ? null
-            : await new RecoveryPlanner(_store, [timeline]).PlanAsync(new RecoveryTarget { Time = time }, limit), cancellationToken);
+        LookUpAsync(revision: 0, user, async (_, _, limit) =>
+        {
+            Timeline timeline = await ReadTimelineAsync(limit);
+            var planner = new RecoveryPlanner(_store, [timeline]);
+            return timeline.Head.Mark.Time < time ? null : await planner.PlanAsync(new RecoveryTarget { Time = time }, limit);
+        }, cancellationToken);
 
     /// <summary>Nothing is read before the result is asked for something.</summary>
     public HistoryReplay NewReplay(string user, CancellationToken cancellationToken) =>
-        new(this, _archiver.NewReplay, _options.Keys, user, CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _archiver.Stopping));
+        new(this, _archiver.NewReplay, _options.Keys, user,
+            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _archiver.Stopping));
 
     /// <summary>Returns when the running lookup and replay have ended, and lets no other begin.</summary>
     internal async Task StopAsync()
@@ -93,11 +98,12 @@ public sealed class ArchiveHistory
     /// <summary>Runs a job on a new thread. Whatever it finds in the archive, it does not stop the member.</summary>
     internal async Task<T> RunAsync<T>(Func<Task<T>> job)
     {
-        Task<T>? running = null;
+        var ended = new TaskCompletionSource<Task<T>>();
+        _ = new JobThread(_options.Executor, "etcd-archive-read", _failed)
+            .RunAsync(async () => ended.SetResult(await Task.WhenAny(StartAsync())));
         try
         {
-            await new JobThread(_options.Executor, "etcd-archive-read", _failed).RunAsync(() => running = StartAsync());
-            return await running!;
+            return await await ended.Task;
         }
         catch (KeyException failure)
         {
@@ -131,9 +137,8 @@ public sealed class ArchiveHistory
             await _lookups.TakeAsync(user, limit.Token);
             try
             {
-                return await RunAsync(async () => await look(
-                    _archiver.Timeline is { Bases.Count: > 0 } read && read.Name == head.Timeline ? read : await ReadTimelineAsync(limit.Token),
-                    head, limit.Token));
+                Timeline? known = _archiver.Timeline is { Bases.Count: > 0 } read && read.Name == head.Timeline ? read : null;
+                return await RunAsync(async () => await look(known ?? await ReadTimelineAsync(limit.Token), head, limit.Token));
             }
             finally
             {

@@ -147,7 +147,9 @@ public sealed class HistoryReplay : IAsyncDisposable, IProgress<ArchiveProgress>
         {
             FirstRevision = known == 0 ? 0 : known + 1,
             LastRevision = revision,
-            Reason = isLate ? "the archive has not got them yet" : known == 0 ? "the archive begins after them" : "the archive has a gap there",
+            Reason = isLate ? "the archive has not got them yet"
+                : known == 0 ? "the archive begins after them"
+                : "the archive has a gap there",
             Failed = isLate || damage is not null,
         };
         return new ArchivedChanges([], known, gap, damage);

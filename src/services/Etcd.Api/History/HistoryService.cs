@@ -21,6 +21,8 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
 {
     private const int DefaultRevisions = 10, MostRevisions = 10_000;
 
+    private static readonly long s_lastUnixMillis = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
     public IEnumerable<Rpc> Routes =>
     [
         Route("List", ListAsync, MethodKind.ServerStreaming),
@@ -33,7 +35,7 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
 
     private static EtcdException Rejected(StatusCode code, string cause) => new(new EtcdError(code, $"etcdserver: {cause}"));
 
-    private static DateTimeOffset TimeOf(long unixMillis) => unixMillis > 0 && unixMillis <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+    private static DateTimeOffset TimeOf(long unixMillis) => unixMillis > 0 && unixMillis <= s_lastUnixMillis
         ? DateTimeOffset.FromUnixTimeMilliseconds(unixMillis)
         : throw Rejected(StatusCode.InvalidArgument, "a time must lie between the years 1970 and 9999");
 
@@ -66,7 +68,7 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
         HistoryRequest request = caller.Call.Parse(HistoryRequest.Parser);
         long revision = member.Kv.CurrentRevision;
         if (request.Limit > MostRevisions)
-            throw Rejected(StatusCode.InvalidArgument, $"one call lists at most {MostRevisions} revisions; continue at an earlier revision");
+            throw Rejected(StatusCode.InvalidArgument, $"one call lists at most {MostRevisions} revisions; continue with max_revision");
         if (request.MaxRevision > revision)
             throw new EtcdException(EtcdError.FutureRevision);
         var query = new ChangeQuery(request.Key, request.RangeEnd)
@@ -122,7 +124,8 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
         ReplayedState past = await caller.WaitAsync(
             replay, replay.OpenAsync(request.Revision, request.OnlyChanged), static progress => new PastResponse { Progress = progress })
             ?? throw Rejected(
-                StatusCode.OutOfRange, $"the archive does not have {(request.OnlyChanged ? "the change of " : "")}revision {request.Revision}");
+                StatusCode.OutOfRange,
+                $"the archive does not have {(request.OnlyChanged ? "the change of " : "")}revision {request.Revision}");
         await caller.SendAsync(new PastResponse { Header = headers.Create() }, replay);
         await ScanThreads.Enter(caller.Call);
         foreach (IReadOnlyList<Event> page in PastScan.Read(past.Kv, request))

@@ -74,7 +74,8 @@ public sealed class ReplayedState : IDisposable
 
     /// <summary>The time to live with which a lease was granted, also if it is the last one that was revoked; null for any other.</summary>
     public long? GrantedSecondsOf(long lease) =>
-        Leases.TimeToLive(lease, withKeys: false, TimeSpan.Zero)?.GrantedSeconds ?? (lease == _lastRevoked.Id ? _lastRevoked.Seconds : null);
+        Leases.TimeToLive(lease, withKeys: false, TimeSpan.Zero)?.GrantedSeconds
+        ?? (lease == _lastRevoked.Id ? _lastRevoked.Seconds : null);
 
     public void Dispose()
     {

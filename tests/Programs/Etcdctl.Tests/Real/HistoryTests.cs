@@ -84,7 +84,8 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
         Assert.Equal(expected, Essence(text));
         JsonElement[] changes = ChangesIn(json);
         Assert.Equal(["bob", "ann", "bob", "ann"], changes.Select(static each => each.GetProperty("user").GetString()));
-        Assert.All(changes, each => Assert.InRange(each.GetProperty("time").GetDateTimeOffset(), began.AddSeconds(-1), DateTimeOffset.UtcNow));
+        Assert.All(
+            changes, each => Assert.InRange(each.GetProperty("time").GetDateTimeOffset(), began.AddSeconds(-1), DateTimeOffset.UtcNow));
         Assert.DoesNotContain("value", json.Output, StringComparison.OrdinalIgnoreCase);
     }
 
@@ -107,7 +108,8 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
 
         string[] preview =
         [
-            $"create  {prefix}a", "    + old a", $"skip    {prefix}b (a later change has replaced this one)", $"create  {prefix}c", "    + old c",
+            $"create  {prefix}a", "    + old a", $"skip    {prefix}b (a later change has replaced this one)",
+            $"create  {prefix}c", "    + old c",
             "2 to create, 0 to change, 0 to delete, 1 skipped",
         ];
         Assert.Equal(preview, shown.Output.Split('\n')[1..7]);
@@ -122,7 +124,8 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
         foreach (string value in new[] { "1", "2", "3" })
             await cluster.Ann.Kv.PutAsync("/app/one", value, Token);
         await CompactAsync(true);
-        string[] undos = [.. ChangesIn(await AsAsync("cy", "history", "/app/one", "-w", "json")).Select(static each => each.GetProperty("undo").GetString()!)];
+        ToolResult history = await AsAsync("cy", "history", "/app/one", "-w", "json");
+        string[] undos = [.. ChangesIn(history).Select(static each => each.GetProperty("undo").GetString()!)];
 
         ToolResult tooEarly = await RunPrintedAsync(undos[1] + " --yes");
         List<string> values = [];
@@ -161,14 +164,16 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
             await cluster.Ann.Kv.PutAsync("/app/timed", value, Token);
             JsonElement last = ChangesIn(await AsAsync("ann", "history", "/app/timed", "--limit=1", "-w", "json"))[0];
             made.Add((last.GetProperty("revision").GetInt64(), last.GetProperty("time").GetString()!));
-            await Wait.UntilAsync(() => DateTimeOffset.UtcNow > last.GetProperty("time").GetDateTimeOffset().AddSeconds(2), "the clock stands");
+            await Wait.UntilAsync(
+                () => DateTimeOffset.UtcNow > last.GetProperty("time").GetDateTimeOffset().AddSeconds(2), "the clock stands");
         }
         await CompactAsync(true);
 
         ToolResult middle = await AsAsync("ann", "history", "/app/timed", "--since", made[1].Time, "--until", made[1].Time, "-w", "json");
         ToolResult first = await AsAsync("ann", "history", "/app/timed", "--limit=2");
         ToolResult rest = await AsAsync("ann", "history", "/app/timed", RevisionFlag().Match(LastLine(first)).Value, "-w", "json");
-        string before = DateTimeOffset.Parse(made[1].Time, CultureInfo.InvariantCulture).AddSeconds(1).ToString("O", CultureInfo.InvariantCulture);
+        string before =
+            DateTimeOffset.Parse(made[1].Time, CultureInfo.InvariantCulture).AddSeconds(1).ToString("O", CultureInfo.InvariantCulture);
         ToolResult reverted = await AsAsync("ann", "archive", "revert", "--key-name=/app/timed", "--at", before, "--yes");
 
         Assert.Equal(made[1].Revision, Assert.Single(ChangesIn(middle)).GetProperty("revision").GetInt64());
@@ -181,8 +186,9 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
     public async Task History_ARevisionWithManyKeys_CountsThemAndIsUndoneWhole()
     {
         const int Keys = 2500;
-        foreach (int[] chunk in Enumerable.Range(0, Keys).Chunk(100))
-            await cluster.Ann.Kv.TxnAsync(new TxnRequest { Success = { chunk.Select(static i => Operation.Put($"/app/many/{i}", new string('v', 500))) } }, Token);
+        IEnumerable<RequestOp> puts = Enumerable.Range(0, Keys).Select(static i => Operation.Put($"/app/many/{i}", new string('v', 500)));
+        foreach (RequestOp[] chunk in puts.Chunk(100))
+            await cluster.Ann.Kv.TxnAsync(new TxnRequest { Success = { chunk } }, Token);
         await cluster.Bob.Kv.DeleteAsync(KeyRange.Prefix("/app/many/"), Token);
         await CompactAsync(true);
 
@@ -213,7 +219,10 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
         ToolResult timed = await RunAsync(server, "history", "/a", "--since=1h ago");
 
         string[] lines = [.. history.Output.TrimEnd().Split('\n').Where(static line => !line.Contains("undo:", StringComparison.Ordinal))];
-        string[] stored = ["revision 6  time unknown  user unknown", "  delete  /b", "revision 5  time unknown  user unknown", "  change  /a (version 3)"];
+        string[] stored =
+        [
+            "revision 6  time unknown  user unknown", "  delete  /b", "revision 5  time unknown  user unknown", "  change  /a (version 3)",
+        ];
         Assert.Equal(stored, lines[..4]);
         Assert.StartsWith("The changes up to revision 4 are unknown: they are compacted, and ", lines[4], StringComparison.Ordinal);
         Assert.Equal(["  create  /b", "  change  /a (version 2)"], [lines[6], lines[8]]);
@@ -281,8 +290,9 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
 
     private async Task CompactAsync(bool isWanted)
     {
+        long revision = (await cluster.Root.Kv.PutAsync("other", "", Token)).Header.Revision;
         if (isWanted)
-            await cluster.Root.Kv.CompactAsync((await cluster.Root.Kv.PutAsync("other", "", Token)).Header.Revision, isPhysical: true, Token);
+            await cluster.Root.Kv.CompactAsync(revision, isPhysical: true, Token);
     }
 
     private async Task<string[]> ValuesAsync(KeyRange range) =>

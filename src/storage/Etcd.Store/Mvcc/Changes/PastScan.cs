@@ -35,8 +35,9 @@ public static class PastScan
             {
                 continue;
             }
-            ReadOnlySpan<byte> previous =
-                request.OnlyChanged && index.View.TryResolve(cursor.Entry, last.Main - 1, out Revision before) ? RecordOf(records, before) : [];
+            ReadOnlySpan<byte> previous = request.OnlyChanged && index.View.TryResolve(cursor.Entry, last.Main - 1, out Revision before)
+                ? RecordOf(records, before)
+                : [];
             // One transaction has created the key and deleted it again.
             if (isDeleted && previous.IsEmpty)
                 continue;

@@ -1,3 +1,4 @@
+using Etcd.Client;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.History;

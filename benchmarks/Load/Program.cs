@@ -35,6 +35,7 @@ internal static class Program
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
                             leader-changes ENDPOINT,…    add|replace ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
+                            fill-singly ENDPOINT KEYS VALUE-BYTES
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle|trickle|connect SECONDS PID,…
                             kubernetes ENDPOINT,… PODS pods|random CACHE-FILE create|list|update SECONDS|replace WRITES
@@ -52,6 +53,7 @@ internal static class Program
         {
             case "frame": WriteFrame(endpoint, arguments[2]); break;
             case "fill": await FillAsync(endpoint, first, second, arguments.ElementAtOrDefault(4) ?? "fill/"); break;
+            case "fill-singly": await FillAsync(endpoint, first, () => Value(second), "fill/", mostPerRequest: 1); break;
             case "fill-random": await FillAsync(endpoint, first, () => UnsafeByteOperations.UnsafeWrap(RandomText.Take(second)), "fill/"); break;
             case "churn-random": await CallLoad.ChurnRandomTextAsync(new Uri($"http://{endpoint}"), first, TimeSpan.FromSeconds(second)); break;
             case "watch": await Crowds.WatchOneKeyAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
@@ -110,11 +112,11 @@ internal static class Program
         return FillAsync(endpoint, keys, () => value, prefix);
     }
 
-    private static async Task FillAsync(string endpoint, int keys, Func<ByteString> value, string prefix)
+    private static async Task FillAsync(string endpoint, int keys, Func<ByteString> value, string prefix, int mostPerRequest = FillBatch)
     {
         using var client = new EtcdClient(endpoint);
         long started = Stopwatch.GetTimestamp();
-        int next = 0, size = Math.Clamp(FillBatchBytes / Math.Max(value().Length, 1), 1, FillBatch);
+        int next = 0, size = Math.Clamp(FillBatchBytes / Math.Max(value().Length, 1), 1, mostPerRequest);
         await Task.WhenAll(Enumerable.Range(0, FillTasks).Select(async _ =>
         {
             for (int start = Interlocked.Add(ref next, size) - size; start < keys; start = Interlocked.Add(ref next, size) - size)

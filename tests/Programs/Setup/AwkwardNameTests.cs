@@ -69,6 +69,8 @@ public sealed partial class AwkwardNameTests
         new("etcdctl member ok-to-stop -- \"$WILD\"") { Fails = true },
         new("etcdctl archive status") { HasJson = true },
         new($"etcdctl archive revert \"$ARCHIVE\" {Key} --prefix \"$WILD\" --rev 2; true"),
+        new("etcdctl history --diff -- \"$WILD\""),
+        new("etcdctl archive revert --key-name \"$WILD\" --undo 3"),
         new("etcdctl encryption status"),
         new("etcdctl member invite -- \"$WILD\"") { Fails = true },
         new("etcdctl member replace -- \"$WILD\"") { Fails = true },

@@ -12,8 +12,8 @@ public sealed class CommandReferenceTests
             RootCommand.Create(),
             "The commands that Go's etcdctl does not have, as `--help` describes them. `etcdctl --help` lists the others, and\n"
                 + "`etcdctl options` the flags for endpoints, TLS and login.",
-            "doctor", "top", "du", "console", "member invite", "member replace", "member ok-to-stop", "invitation", "client", "archive",
-            "encryption", "pki");
+            "doctor", "top", "du", "history", "console", "member invite", "member replace", "member ok-to-stop", "invitation", "client",
+            "archive", "encryption", "pki");
         Assert.Equal(page, GeneratedPage.Read("reference/commands/etcdctl.md", page));
     }
 

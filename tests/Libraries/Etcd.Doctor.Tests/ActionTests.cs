@@ -76,7 +76,10 @@ public sealed class ActionTests
 
         Assert.False(SetupFolder.Holds(certificate: ""));
         Finding found = Assert.Single(Diagnosis.Of(Clusters.With(Clusters.Dead), ["etcdctl"], SetupFolder.Holds(certificate)).Findings);
-        Assert.Equal("if the member was set up with --dir, run `etcd --config-file DIR/etcd.yaml` instead of systemctl", found.Fix);
+        Assert.Equal(
+            "if the member was started by hand, run its own command instead of systemctl. "
+                + "After a set-up with --dir, that is `etcd --config-file DIR/etcd.yaml`",
+            found.Fix);
         Assert.Equal("timeout 20 systemctl start etcd || journalctl --unit=etcd --lines=50", found.Command);
     }
 }

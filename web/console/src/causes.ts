@@ -17,7 +17,9 @@ export async function readCauses(signal: AbortSignal): Promise<Cause[]> {
 /** The lines that follow a finding. */
 export function explain(finding: Finding, causes: Cause[]): string[] {
   // A fix without a command may only say where to look, so it does not replace the member's own words.
-  const own = finding.fix && finding.cure ? [] : causes.filter(({ summary }) => finding.what.includes(summary));
+  // Nor does the note for a member that was started by hand.
+  const hasFix = finding.fix && finding.cure && !finding.fix.startsWith('if the member was started by hand');
+  const own = hasFix ? [] : causes.filter(({ summary }) => finding.what.includes(summary));
   const fixes = [...own.map(({ fix }) => fix), finding.fix ?? ''];
   const lines = [...own.map(({ cause }) => cause && `Cause: ${cause}`), ...fixes.map((fix) => fix && `Fix: ${fix}`)];
   return [...new Set(lines)].filter(Boolean);

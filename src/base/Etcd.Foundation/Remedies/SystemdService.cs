@@ -1,7 +1,7 @@
 namespace Etcd.Foundation.Remedies;
 
 /// <summary>Members that run as <c>etcd.service</c>. No other advice names systemd's programs.</summary>
-/// <param name="mayLackService">Some may have been set up with <c>--dir</c>, so commands that need the service get a note.</param>
+/// <param name="mayLackService">Some may have been started by hand, so commands that need the service get a note.</param>
 public sealed class SystemdService(IReadOnlyList<string> machines, bool mayLackService) : Deployment
 {
     public const string Reload = "systemctl daemon-reload", SetEnvironment = "systemctl set-environment";
@@ -12,8 +12,15 @@ public sealed class SystemdService(IReadOnlyList<string> machines, bool mayLackS
     /// and the log of one that has lost its data has the commands that replace it.</summary>
     private const string Start = "timeout 20 systemctl start etcd || " + ReadLog;
 
-    private const string RunByHand = "run `etcd --config-file DIR/etcd.yaml` instead of systemctl";
+    private const string RunByHand =
+        "run its own command instead of systemctl. After a set-up with --dir, that is `etcd --config-file DIR/etcd.yaml`";
+
     private const string ReadOutput = "read its standard error instead of the journal";
+
+    /// <summary>Whether this process is the packaged service.</summary>
+    /// <remarks>systemd sets the first variable for every unit, and packaging/etcd.service sets the second.</remarks>
+    public static bool RunsThisProcess =>
+        Environment.GetEnvironmentVariable("INVOCATION_ID") is not null && Environment.GetEnvironmentVariable("DAEMON_ARGS") is not null;
 
     /// <summary>A command for advice that arises only under systemd, because the caller has read or written that unit.</summary>
     public static string Command(string verb, string unit = "etcd") => ShellLine.Of($"systemctl {verb:ready} {unit}");
@@ -59,5 +66,5 @@ public sealed class SystemdService(IReadOnlyList<string> machines, bool mayLackS
     };
 
     private Remedy WithService(string command, string otherwise) =>
-        new(command, machines, mayLackService ? $"if the member was set up with --dir, {otherwise}" : "");
+        new(command, machines, mayLackService ? $"if the member was started by hand, {otherwise}" : "");
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Certificates.Names;
 using Etcd.Cryptography;
 using Etcd.Foundation.Platform;
+using Etcd.Foundation.Remedies;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.Listening;
@@ -34,10 +35,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
         OpensslVersion = OpenSslLibrary.Version?.ToString() ?? "",
         IsOutsideLinux = !Os.IsLinux,
         MlDsaProblem = KeyTypes.FindMlDsaProblem(options.TlsMaxVersion),
-        // systemd sets the first for every unit, and packaging/etcd.service sets the second.
-        IsPackagedService = options.OwnsProcess
-            && Environment.GetEnvironmentVariable("INVOCATION_ID") is not null
-            && Environment.GetEnvironmentVariable("DAEMON_ARGS") is not null,
+        IsPackagedService = options.OwnsProcess && SystemdService.RunsThisProcess,
         Flags =
         {
             // Known names only: a secret value may begin with a dash, too.

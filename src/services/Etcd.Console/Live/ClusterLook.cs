@@ -1,5 +1,6 @@
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Remedies;
 
 namespace Etcd.Console.Live;
 
@@ -19,7 +20,9 @@ internal sealed class ClusterLook(ClusterAsker asker, string clusterName)
         _history.Enqueue(point);
         if (_history.Count > MostPoints)
             _history.Dequeue();
-        Diagnosis diagnosis = _findings.Date(Diagnosis.Of(facts, ["etcdctl"]), facts.AskedAt);
+        // A member that is down cannot say how it was started, so it may have been started as this one was.
+        bool mayLackService = !SystemdService.RunsThisProcess;
+        Diagnosis diagnosis = _findings.Date(Diagnosis.Of(facts, ["etcdctl"], mayLackService), facts.AskedAt);
         diagnosis = diagnosis with { Findings = [.. diagnosis.Findings.Where(finding => !finding.MayPass || facts.AskedAt - finding.Since > s_moment)] };
         return Snapshot.Write(asker, clusterName, facts, diagnosis, _rates, _history);
     }

@@ -46,6 +46,22 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("security: a warning before a user locks itself out, on a phone")]
     [InlineData("import: its report outlasts the login")]
     [InlineData("log-in: no quorum")]
+    [InlineData("edit: a draft outlasts other keys and pages")]
+    [InlineData("edit: after another writer, both values and a way on")]
+    [InlineData("edit: a change without a response may have been made")]
+    [InlineData("keys: the focus stays with the keyboard")]
+    [InlineData("keys: a search follows a deletion")]
+    [InlineData("keys: the count and size of a large folder")]
+    [InlineData("leases: one among many, by the ID of etcdctl")]
+    [InlineData("pages: an error goes when its cause has gone")]
+    [InlineData("history: a deleted key comes back")]
+    [InlineData("history: a version with a lease, on a phone")]
+    [InlineData("history: without an archive, what is unknown")]
+    [InlineData("history: a deleted prefix comes back, also after a compaction")]
+    [InlineData("history: a gap, and a search that is not asked for")]
+    [InlineData("keys: rights to a range, or to one key")]
+    [InlineData("log-in: drafts outlast its end, and nothing outlasts a log-out")]
+    [InlineData("pages: a long user name fits a phone")]
     public async Task Browser_EachPart_GoesWell(string part)
     {
         string? problem = await browser.ProblemOfAsync(part);

@@ -30,10 +30,16 @@ export class ApiError extends Error {
 /** A response has more bytes than its caller wants to hold. */
 export class TooLarge extends Error {}
 
+/** Compat: a member raises its space alarm when it applies a write, and reports that write as failed although it is stored. */
+export const hadNoEffect = (error: unknown): boolean =>
+  error instanceof ApiError && error.isRejection && !/database space exceeded/.test(error.message);
+
+export const isDenial = (error: unknown): boolean => error instanceof ApiError && error.isDenied;
+
 /** Why a change failed, and whether it may have been made all the same. */
 export function failureOf(error: unknown): string {
   const { message } = error as Error;
-  return error instanceof ApiError && error.isRejection ? message : `${message}. The change may or may not have been made.`;
+  return hadNoEffect(error) ? message : `${message}. The change may or may not have been made.`;
 }
 
 const tokenKey = 'etcd-token';

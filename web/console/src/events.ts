@@ -1,6 +1,7 @@
 /** Server-sent events. The browser's own EventSource cannot send a token. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { chunks, session } from './api';
+import { reconnected } from './reading';
 import { fetchFromMember } from './relay';
 
 export interface Events<T> {
@@ -17,6 +18,11 @@ export function useEvents<T>(path: string): Events<T> {
   const [events, setEvents] = useState<Events<T>>({ data: null, state: 'connecting' });
   const [attempt, setAttempt] = useState(0);
 
+  const wasLost = useRef(false);
+  useEffect(() => {
+    if (events.state === 'live' && wasLost.current) reconnected.notify();
+    wasLost.current = events.state === 'lost' || events.state === 'starting';
+  }, [events.state]);
   useEffect(() => session.onChange(() => setAttempt((n) => n + 1)), []);
   useEffect(() => {
     const onShown = () => document.hidden || setAttempt((n) => n + 1);

@@ -24,3 +24,8 @@ export const filterIn = (query: URLSearchParams): Filter => ({ text: query.get('
 
 export const keysAt = (prefix: Bytes, key?: Bytes, filter?: Filter): string =>
   href('keys', { prefix: write(prefix), key: write(key), find: filter?.text, in: filter?.inValues ? 'values' : undefined });
+
+/** A key, beside the list of its folder. */
+export const keyAt = (key: Bytes): string => keysAt(key.slice(0, key.lastIndexOf('/') + 1), key);
+
+export const historyAt = (prefix: Bytes): string => href('keys', { prefix: write(prefix), show: 'history' });

@@ -1,6 +1,8 @@
 /** Keys of the v3 store, a page at a time. Reads are answered by this member alone, so that they work without a quorum. */
-import { call, session } from './api';
+import { call, isDenial, session } from './api';
 import { type Bytes, fromBase64, prefixEnd, toBase64 } from './bytes';
+import { keysChanged } from './keyChanges';
+import { type RawRange, type Span, rawRangeOf, spanOf, spansFrom, spansWithin } from './spans';
 
 export interface KeyValue {
   key: Bytes;
@@ -8,6 +10,7 @@ export interface KeyValue {
   version: number;
   created: number;
   modified: number;
+  /** Decimal, as the API writes it; empty for none. */
   lease: string;
 }
 
@@ -27,20 +30,24 @@ export interface Entry {
 }
 
 export interface Listing {
+  prefix: Bytes;
+  /** The parts of the prefix that this user may read. */
+  spans: Span[];
+  /** Set if that is not the whole prefix: all that this user may read. */
+  readable?: RawRange[];
   entries: Entry[];
-  /** Where the next page begins; null if this was the last one. */
-  next: Bytes | null;
+  hasMore: boolean;
 }
 
-const pageSize = 100;
+export const pageSize = 100;
 
-const parse = (raw: RawKeyValue): KeyValue => ({
+export const parse = (raw: RawKeyValue): KeyValue => ({
   key: fromBase64(raw.key),
   value: fromBase64(raw.value),
   version: Number(raw.version ?? 0),
   created: Number(raw.create_revision ?? 0),
   modified: Number(raw.mod_revision ?? 0),
-  lease: raw.lease && raw.lease !== '0' ? BigInt(raw.lease).toString(16) : '',
+  lease: raw.lease && raw.lease !== '0' ? raw.lease : '',
 });
 
 /** The part of a key up to and with the next slash after the prefix; null if there is none. */
@@ -49,15 +56,25 @@ function folderOf(key: Bytes, prefix: Bytes): Bytes | null {
   return slash < 0 ? null : key.slice(0, slash + 1);
 }
 
-/** What stands directly below a prefix. Folders are jumped over, so a million keys in one cost no more than one key. */
-export async function list(prefix: Bytes, from: Bytes | null, signal: AbortSignal, atLeast = 0): Promise<Listing> {
+/** What stands directly below a prefix, as far as this user may read it. */
+export async function list(prefix: Bytes, atLeast: number, signal: AbortSignal): Promise<Listing> {
+  try {
+    return await listSpans(prefix, [spanOf(prefix)], atLeast, signal);
+  } catch (error) {
+    if (!isDenial(error)) throw error;
+    const readable = await readableRanges();
+    return { ...(await listSpans(prefix, spansWithin(prefix, readable), atLeast, signal)), readable };
+  }
+}
+
+/** Folders are jumped over, so a million keys in one cost no more than one key. */
+async function listSpans(prefix: Bytes, spans: Span[], atLeast: number, signal: AbortSignal): Promise<Listing> {
   const entries: Entry[] = [];
-  const end = prefixEnd(prefix);
-  let cursor = from ?? (prefix || '\0');
-  while (entries.length < Math.max(pageSize, atLeast)) {
+  let rest = spans;
+  while (rest.length > 0 && entries.length < atLeast) {
     const { kvs = [], more } = await call<{ kvs?: RawKeyValue[]; more?: boolean }>(
       'kv/range',
-      { key: toBase64(cursor), range_end: toBase64(end), limit: pageSize, keys_only: true, serializable: true },
+      { ...rawRangeOf(rest[0]), limit: pageSize, keys_only: true, serializable: true },
       signal,
     );
     for (const raw of kvs) {
@@ -67,53 +84,67 @@ export async function list(prefix: Bytes, from: Bytes | null, signal: AbortSigna
       else if (entries.at(-1)?.key !== folder) entries.push({ key: folder, isFolder: true });
     }
     const last = entries.at(-1);
-    if (!more || !last) return { entries, next: null };
-    cursor = last.isFolder ? prefixEnd(last.key) : last.key + '\0';
+    rest = more && last ? spansFrom(rest, last.isFolder ? prefixEnd(last.key) : last.key + '\0') : rest.slice(1);
   }
-  return { entries, next: cursor };
+  return { prefix, spans, entries, hasMore: rest.length > 0 };
 }
 
-/** A key as it is, or as it was at a revision; null if it does not exist. */
-export async function get(key: Bytes, revision = 0, signal?: AbortSignal): Promise<KeyValue | null> {
-  const { kvs } = await call<{ kvs?: RawKeyValue[] }>('kv/range', { key: toBase64(key), revision: String(revision), serializable: true }, signal);
-  return kvs?.[0] ? parse(kvs[0]) : null;
+/** A key as the member had it at one of the store's revisions; null if it did not exist. */
+export interface Stored {
+  kv: KeyValue | null;
+  revision: number;
 }
 
-/** Some older versions, the newest first, back to the key's creation or the last compaction. */
-export async function versionsBefore(current: KeyValue, most: number, signal: AbortSignal): Promise<KeyValue[]> {
-  const versions: KeyValue[] = [];
-  let newer = current;
-  while (versions.length < most && newer.version > 1) {
-    const older = await get(current.key, newer.modified - 1, signal).catch((error: Error) => {
-      if (/compacted/.test(error.message)) return null;
-      throw error;
-    });
-    if (!older) break;
-    versions.push(older);
-    newer = older;
-  }
-  return versions;
+interface RawRangeResponse {
+  header: { revision: string };
+  kvs?: RawKeyValue[];
+}
+
+export async function get(key: Bytes, signal: AbortSignal): Promise<Stored> {
+  const { header, kvs } = await call<RawRangeResponse>('kv/range', { key: toBase64(key), serializable: true }, signal);
+  return { kv: kvs?.[0] ? parse(kvs[0]) : null, revision: Number(header.revision) };
 }
 
 /** The ranges that the roles of this user allow to be read, as the API writes them. */
-export async function readableRanges(): Promise<{ key?: string; range_end?: string }[]> {
+export async function readableRanges(): Promise<RawRange[]> {
   const { roles = [] } = await call<{ roles?: string[] }>('auth/user/get', { name: session.user });
   const found = await Promise.all(roles.map((role) => call<{ perm?: { permType?: string; key?: string; range_end?: string }[] }>('auth/role/get', { role })));
   return found.flatMap((role) => role.perm ?? []).filter((one) => one.permType !== 'WRITE').map(({ key, range_end }) => ({ key, range_end }));
 }
 
-/** Writes a value unless somebody else has changed the key. A lease stays with its key. */
-export async function put(key: Bytes, value: Bytes, seen: KeyValue | null): Promise<void> {
-  const request_put = { key: toBase64(key), value: toBase64(value), ignore_lease: Boolean(seen?.lease) };
-  await unlessChanged(key, seen, { request_put });
+/** The key after a transaction. If that was not made, the key had changed since it was seen. */
+export interface Outcome extends Stored {
+  isMade: boolean;
 }
 
-export const remove = (seen: KeyValue): Promise<void> => unlessChanged(seen.key, seen, { request_delete_range: { key: toBase64(seen.key) } });
+/** Writes a value unless the key has changed. A lease stays with its key. */
+export function put(key: Bytes, value: Bytes, seen: KeyValue | null): Promise<Outcome> {
+  const request_put = { key: toBase64(key), value: toBase64(value), ignore_lease: Boolean(seen?.lease) };
+  return unlessChanged(key, seen, { request_put });
+}
 
-async function unlessChanged(key: Bytes, seen: KeyValue | null, operation: object): Promise<void> {
+/** Writes an old version's value and lease unless the key has changed. */
+export const restore = ({ key, value, lease }: KeyValue, seen: KeyValue | null): Promise<Outcome> =>
+  unlessChanged(key, seen, { request_put: { key: toBase64(key), value: toBase64(value), lease: lease || '0' } });
+
+export const remove = (seen: KeyValue): Promise<Outcome> =>
+  unlessChanged(seen.key, seen, { request_delete_range: { key: toBase64(seen.key) } });
+
+interface RawTxnResponse {
+  header: { revision: string };
+  succeeded?: boolean;
+  responses: { response_range?: RawRangeResponse }[];
+}
+
+async function unlessChanged(key: Bytes, seen: KeyValue | null, operation: object): Promise<Outcome> {
   const compare = [{ key: toBase64(key), target: 'MOD', result: 'EQUAL', mod_revision: String(seen?.modified ?? 0) }];
-  const { succeeded } = await call<{ succeeded?: boolean }>('kv/txn', { compare, success: [operation] });
-  if (succeeded) return;
-  if (!seen) throw new Error('This key exists already, and was not overwritten. Open it to edit its value.');
-  throw new Error('Somebody else has changed this key meanwhile. Look at the new value, then try again.');
+  const read = { request_range: { key: toBase64(key) } };
+  try {
+    const request = { compare, success: [operation, read], failure: [read] };
+    const { header, succeeded = false, responses } = await call<RawTxnResponse>('kv/txn', request);
+    const raw = responses.at(-1)!.response_range!.kvs?.[0];
+    return { isMade: succeeded, kv: raw ? parse(raw) : null, revision: Number(header.revision) };
+  } finally {
+    keysChanged.notify();
+  }
 }

@@ -3,13 +3,17 @@ import { useEffect } from 'preact/hooks';
 import { session } from './api';
 import { type Live, useCluster } from './cluster';
 import { conditionOf } from './condition';
+import { keepFocusIn } from './focus';
+import { keyIn } from './keyAddress';
 import { ChangesSwitch } from './parts/Changes';
 import { ClusterName, nameOf } from './parts/ClusterName';
 import { LogIn } from './parts/LogIn';
 import { NeedsTicket } from './parts/NeedsTicket';
 import { Trouble } from './parts/Trouble';
+import { User } from './parts/User';
 import { Backup } from './pages/Backup';
 import { Keys } from './pages/Keys';
+import { Drafts } from './pages/keys/Drafts';
 import { Learn } from './pages/Learn';
 import { Leases } from './pages/Leases';
 import { Overview } from './pages/Overview';
@@ -32,7 +36,7 @@ const pages: Page[] = [
   { name: 'raft', title: 'Raft', show: () => <Raft /> },
   { name: 'learn', title: 'Learn', show: (_, query) => <Learn query={query} /> },
   { name: 'keys', title: 'Keys', show: (_, query) => <Keys query={query} /> },
-  { name: 'leases', title: 'Watches, leases, locks', show: (live) => <Leases cluster={live.data} /> },
+  { name: 'leases', title: 'Watches, leases, locks', show: (live, query) => <Leases cluster={live.data} query={query} /> },
   { name: 'traffic', title: 'Traffic', show: (_, query) => <Traffic query={query} /> },
   { name: 'backup', title: 'Backup', show: (live) => <Backup cluster={live.data} /> },
   { name: 'security', title: 'Security', show: (live, query) => <Security cluster={live.data} query={query} /> },
@@ -88,16 +92,12 @@ function App() {
         </nav>
         <div class="tools">
           <ChangesSwitch />
-          {user && !session.canLogOut && <span class="faint user">{user}</span>}
-          {session.canLogOut && (
-            <button type="button" class="quiet" onClick={() => session.logOut()} title={`Log out ${user}`}>
-              {user} · log out
-            </button>
-          )}
+          <User name={user} />
         </div>
       </header>
       {!hasVerdict && <Trouble live={live} />}
       <main id="main" tabIndex={-1} class={live.data && conditionOf(live.data).stillServes ? 'serving' : undefined}>
+        {live.state !== 'login' && <Drafts open={address.page === 'keys' ? keyIn(address.query.get('key')) : undefined} />}
         {live.state === 'login' ? entrance : (page?.show(live, address.query) ?? <NotFound />)}
       </main>
     </>
@@ -106,6 +106,8 @@ function App() {
 
 // An address that differs only in its ticket does not load the page again.
 addEventListener('hashchange', () => ticket() && location.reload());
+const root = document.getElementById('app')!;
+keepFocusIn(root);
 redeemTicket()
   .then(session.identify)
-  .then(() => render(<App />, document.getElementById('app')!));
+  .then(() => render(<App />, root));

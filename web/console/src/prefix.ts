@@ -1,7 +1,8 @@
 /** All keys that begin with a prefix: reading them in pages, counting them and deleting them. */
 import { ApiError, TooLarge, call, callPatiently } from './api';
-import { type Bytes, fromBase64, prefixEnd, toBase64 } from './bytes';
+import { type Bytes, fromBase64, toBase64 } from './bytes';
 import type { RawKeyValue } from './keys';
+import { type Span, rawRangeOf, spanOf } from './spans';
 
 export interface Page {
   header: { cluster_id?: string; member_id?: string; revision: string; raft_term?: string };
@@ -12,12 +13,12 @@ export interface Page {
 }
 
 interface Walk {
-  prefix: Bytes;
-  /** The first key to read. */
-  from?: Bytes;
+  span: Span;
   keysOnly?: boolean;
   /** All pages are of the revision of the first. */
   isOneRevision?: boolean;
+  /** An earlier revision to read. */
+  revision?: number;
 }
 
 const firstLimit = 100;
@@ -25,16 +26,15 @@ const mostLimit = 10_000;
 const wantedPageBytes = 4 << 20;
 const mostPageBytes = 32 << 20;
 
-export const rangeOf = (prefix: Bytes) => ({ key: toBase64(prefix || '\0'), range_end: toBase64(prefixEnd(prefix)) });
+export const rangeOf = (prefix: Bytes) => rawRangeOf(spanOf(prefix));
 
 export const bytesOf = (kvs: RawKeyValue[]): number => kvs.reduce((sum, one) => sum + one.key.length + (one.value?.length ?? 0), 0);
 
 const isTooLarge = (error: unknown) => error instanceof TooLarge || (error instanceof ApiError && /in pages/.test(error.message));
 
 /** The API limits a page by keys, not by bytes: each page's size sets the limit of the next. */
-export async function* pagesOf({ prefix, from, keysOnly, isOneRevision }: Walk, signal: AbortSignal): AsyncGenerator<Page> {
-  const request = { ...rangeOf(prefix), keys_only: keysOnly, serializable: true, limit: firstLimit, revision: '0' };
-  if (from) request.key = toBase64(from);
+export async function* pagesOf({ span, keysOnly, isOneRevision, revision = 0 }: Walk, signal: AbortSignal): AsyncGenerator<Page> {
+  const request = { ...rawRangeOf(span), keys_only: keysOnly, serializable: true, limit: firstLimit, revision: String(revision) };
   for (;;) {
     let page: Page;
     try {

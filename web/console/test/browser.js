@@ -54,6 +54,7 @@ export async function logIn(page, name) {
   await page.getByLabel('Name').fill(name);
   await page.getByLabel('Password').fill('pass');
   await page.getByRole('button', { name: 'Log in' }).click();
+  await page.locator('.login').waitFor({ state: 'detached' });
 }
 export const tokenOf = async (name) => (await call('auth/authenticate', { name, password: 'pass' }, setup.guarded)).token;
 
@@ -74,3 +75,16 @@ export async function putAll(pairs, server) {
 
 export const valueOf = async (key, server) =>
   Buffer.from((await call('kv/range', { key: base64(key) }, server)).kvs[0].value, 'base64').toString();
+
+/** Opens a key's page, and allows changes. */
+export async function openKey(page, key, server) {
+  await open(page, `keys?${new URLSearchParams({ prefix: key.slice(0, key.lastIndexOf('/') + 1), key })}`, server);
+  await page.getByLabel('allow changes').check();
+}
+
+/** The name of the control that has the focus, or the tag and class of another element. */
+export const focused = (page) => page.evaluate(() => {
+  const element = document.activeElement;
+  if (!element.matches('a, button, input, select, textarea')) return [element.localName, ...element.classList].join('.');
+  return element.ariaLabel || element.name || element.textContent.trim();
+});

@@ -75,6 +75,7 @@ await part('keys: more than a page', {}, async (page) => {
 
 await part('keys: versions and their difference', {}, async (page) => {
   await open(page, 'keys?prefix=/app/web/&key=/app/web/config');
+  await page.locator('.timeline').getByText('created').waitFor();
   await page.getByRole('button', { name: 'Difference' }).click();
   await page.locator('del', { hasText: 'color: green' }).waitFor();
   await page.locator('ins', { hasText: 'color: blue' }).waitFor();
@@ -142,7 +143,8 @@ await part('keys: bytes that are not text, and a megabyte', {}, async (page) => 
 await part('keys: any two of many versions', {}, async (page) => {
   for (let version = 1; version <= 25; version++) await put('/often', `value ${version}.`);
   await open(page, 'keys?prefix=/often&key=/often');
-  await page.getByRole('button', { name: 'Load older ones' }).click();
+  await page.getByRole('button', { name: 'Show older changes' }).click();
+  await page.locator('.timeline').getByText('created').waitFor();
   await page.getByRole('combobox', { name: 'Version' }).selectOption({ index: 5 });
   await page.getByRole('button', { name: 'Difference' }).click();
   await page.getByRole('combobox', { name: 'Compared with' }).selectOption({ index: 23 });
@@ -157,6 +159,8 @@ await part('keys: a Kubernetes object', {}, async (page) => {
 });
 
 await import('./editing.js');
+await import('./drafts.js');
+await import('./following.js');
 
 await part('learn: a scene, by keyboard', {}, async (page) => {
   await open(page, 'learn');
@@ -213,7 +217,7 @@ await part('raft: members and their log', {}, async (page) => {
 
 await part('leases: who holds a lock, who waits', {}, async (page) => {
   const [holder, waiter] = await Promise.all([1, 2].map(() => call('lease/grant', { TTL: 600 })));
-  const hex = (lease) => BigInt(lease.ID).toString(16);
+  const hex = (lease) => BigInt(lease.ID).toString(16).padStart(16, '0');
   await call('lock/lock', { name: base64('jobs/nightly'), lease: holder.ID });
   call('lock/lock', { name: base64('jobs/nightly'), lease: waiter.ID }).catch(() => {});
   await open(page, 'leases');
@@ -228,6 +232,7 @@ await part('leases: who holds a lock, who waits', {}, async (page) => {
 });
 
 await transfers;
+await import('./history.js');
 
 await part('log-in: a user with few rights', {}, async (page) => {
   const server = setup.guarded;
@@ -250,7 +255,7 @@ await part('log-in: a user with few rights', {}, async (page) => {
   await checkAccess(page);
   await page.getByLabel('Password').fill('pass');
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByText(`${eve} may not read all keys.`).waitFor();
+  await page.getByText('Only the keys that you may read are listed.').waitFor();
   await page.getByRole('link', { name: team, exact: true }).click();
   await page.getByRole('link', { name: 'plan', exact: true }).click();
   await page.locator('pre', { hasText: 'secret' }).waitFor();
@@ -371,7 +376,7 @@ await part('backup: a gap and a problem, on a phone', { viewport: { width: 390, 
   await checkAccess(page);
 });
 
-const users = import('./users.js');
+const users = import('./rights.js').then(() => import('./users.js'));
 
 await part('overview: one member killed', {}, async (page) => {
   await open(page, '');
@@ -381,6 +386,7 @@ await part('overview: one member killed', {}, async (page) => {
   await page.locator('tr.down', { hasText: 'bob' }).waitFor();
   await page.locator('.verdict.warning', { hasText: 'still serves reads and writes, with 2 of 3 voting members' }).waitFor();
   await page.getByText('timeout 20 systemctl start etcd || journalctl --unit=etcd --lines=50', { exact: true }).first().waitFor();
+  await page.getByText('Fix: if the member was started by hand, run its own command').first().waitFor();
   await checkAccess(page);
   await open(page, 'raft');
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();
@@ -426,6 +432,10 @@ await part('overview: no quorum', {}, async (page) => {
   await page.locator('pre', { hasText: /^3$/ }).waitFor();
   await page.locator('.trouble.outage', { hasText: 'No quorum: 1 of 3' }).waitFor();
   expect(await page.getByText('still serves').count(), 0, 'promises of service');
+  await page.getByLabel('allow changes').check();
+  await page.getByRole('button', { name: 'Edit', exact: true }).click();
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByText('The change may or may not have been made.').waitFor();
   await page.getByRole('link', { name: 'Backup' }).click();
   await page.getByRole('button', { name: 'Download a snapshot' }).click();
   await page.getByText('No file was saved: this member is not known to have all writes').waitFor();

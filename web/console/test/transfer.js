@@ -94,7 +94,7 @@ await part('import: it asks before it overwrites, and says how far it came', {},
   await checkAccess(page);
   await put('/in/20', 'by somebody else', server);
   await press(page, 'Write 29 keys');
-  await page.getByText(/after 8 of 29 keys: somebody else.*Written: 8 keys, from \/in\/11 to \/in\/18\sNot written: 21 keys/s).waitFor();
+  await page.getByText(/after 8 of 29 keys: one of the.*Written: 8 keys, from \/in\/11 to \/in\/18\sNot written: 21 keys/s).waitFor();
   expect(`${await valueOf('/in/10', server)}, ${(await stored('/in')).length}`, 'old, 11', 'the old value, and the number of keys');
 
   await check();

@@ -1,236 +1,138 @@
-import { diffLines } from 'diff';
-import { dump } from 'js-yaml';
-import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type Bytes, etcdctl, hexDump, show, showLines, size, toText } from '../bytes';
-import { indentJson, isJson, jsonAsYaml } from '../json';
-import { type KeyValue, get, put, remove, versionsBefore } from '../keys';
-import { decode, isKubernetes } from '../kubernetes';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { type Bytes, etcdctl, show, toBase64, toText } from '../bytes';
+import { type Draft, useDrafts } from '../drafts';
+import { catchFocus } from '../focus';
+import { type Change, type History, isChange } from '../history';
+import { useKeyChanges } from '../keyChanges';
+import { type KeyValue, type Stored, get } from '../keys';
 import { useChanges } from '../parts/Changes';
-import { Command } from '../parts/Command';
-import { Link, go } from '../router';
+import { Problem } from '../parts/Problem';
+import { useReading } from '../reading';
+import { Link } from '../router';
+import { capital } from '../words';
+import { Delete } from './key/Delete';
+import { Restore } from './key/Restore';
+import { Timeline } from './key/Timeline';
+import { useHistory } from './key/useHistory';
+import { Version } from './key/Version';
 import { Editor } from './KeyEditor';
-
-const versionsAtOnce = 20;
-/** More than this is cut: nobody reads it, and browsers slow down. */
-const mostShown = 200_000;
-
-type View = 'text' | 'json' | 'yaml' | 'hex' | 'changes';
-
-const titles: Record<View, string> = { text: 'Text', json: 'JSON', yaml: 'YAML', hex: 'Hex', changes: 'Difference' };
-
-/** What a value can be shown as, the best first. */
-function viewsOf(value: Bytes): Partial<Record<View, string>> {
-  const hex = hexDump(value, mostShown / 4);
-  if (isKubernetes(value)) {
-    const object = decode(value);
-    if (object) return { yaml: dump(object, { skipInvalid: true }), json: JSON.stringify(object, null, 2), hex };
-  }
-  const text = toText(value);
-  if (text === null) return { hex };
-  if (!isJson(text)) return { text, hex };
-  const yaml = text.length > mostShown ? undefined : jsonAsYaml(text);
-  return { json: indentJson(text, mostShown), ...(yaml && { yaml }), text, hex };
-}
 
 /** A text box would change other bytes, a carriage return for one. */
 const isEditable = (value: Bytes): boolean => !/[\0\r]/.test(value) && toText(value) !== null;
 
-const titleOf = ({ version, modified }: KeyValue): string => `${version}, revision ${modified}`;
+/** Most keys have had no life before their creation, and only a search of the whole archive would show that. */
+const reachesCreation = ({ rows }: History): boolean => rows.some((row) => isChange(row) && row.events[0].after?.version === 1);
 
-interface Props {
-  name: Bytes;
-  back: string;
-  onChange: () => void;
-  /** Grows when something below the prefix has changed. */
-  changes: number;
+/** The newest first. A change knows the version that it replaced, even if that is older than the history. */
+function versionsOf(current: KeyValue | null | undefined, { rows }: History): KeyValue[] {
+  const past = rows.filter(isChange).flatMap(({ events: [{ after, before }] }) => [after, before]);
+  const all = [...past, current ?? null].filter((one) => one !== null);
+  return [...new Map(all.map((one) => [one.modified, one])).values()].sort((left, right) => right.modified - left.modified);
 }
 
-export function KeyView({ name, back, onChange, changes }: Props) {
-  const [current, setCurrent] = useState<KeyValue | null | undefined>();
-  const [older, setOlder] = useState<KeyValue[]>([]);
-  const [mostVersions, setMostVersions] = useState(versionsAtOnce);
-  // Revisions, which stay the same when newer versions arrive. 0: the current version, and the one before the chosen one.
+/** A change that waits for its confirmation, with the key as it was when the user asked. */
+type Question = { kind: 'delete'; seen: KeyValue } | { kind: 'restore'; seen: KeyValue | null; version: KeyValue };
+
+export function KeyView({ name, back }: { name: Bytes; back: string }) {
+  const { found, problem, again } = useReading((signal) => get(name, signal));
+  useKeyChanges(again);
+  // A transaction returns the key, so the page need not wait for the next read.
+  const [written, setWritten] = useState<Stored>();
+  const current = (written && written.revision > (found?.revision ?? 0) ? written : found)?.kv;
+  const reading = useHistory({ key: toBase64(name), prev_kv: true }, reachesCreation);
+  const modified = current === null ? 0 : current?.modified;
+  useEffect(() => void (modified !== undefined && reading.follow()), [modified]);
+
+  // A revision, which stays the same when newer versions arrive. 0: the newest version.
   const [chosen, setChosen] = useState(0);
-  const [compared, setCompared] = useState(0);
-  const [wanted, setWanted] = useState<View | null>(null);
-  const [isEditing, setEditing] = useState(false);
-  const [problem, setProblem] = useState('');
-  const [reads, setReads] = useState(0);
+  const [opened, setOpened] = useState<Draft | null>(null);
+  const [question, setQuestion] = useState<Question | null>(null);
+  const [report, setReport] = useState<{ text: string; isFailure?: boolean; modified: number } | null>(null);
+  const draft = useDrafts().get(name) ?? opened;
   const mayChange = useChanges();
+  useLayoutEffect(() => setQuestion(null), [mayChange]);
+  // The focus returns to the button that has asked.
+  const hasAsked = useRef(false);
+  const pane = useRef<HTMLElement>(null);
+  // The list before it may have hundreds of links.
+  useLayoutEffect(() => pane.current!.querySelector<HTMLElement>(draft ? 'textarea' : 'h2')!.focus({ preventScroll: true }), []);
 
-  useEffect(() => {
-    const ending = new AbortController();
-    (async () => {
-      try {
-        const found = await get(name, 0, ending.signal);
-        setCurrent(found);
-        setProblem('');
-      } catch (error) {
-        if (!ending.signal.aborted) setProblem((error as Error).message);
-      }
-    })();
-    return () => ending.abort();
-  }, [name, reads, changes]);
-  useEffect(() => {
-    if (!current) return;
-    const ending = new AbortController();
-    versionsBefore(current, mostVersions, ending.signal).then(setOlder, (error: Error) => !ending.signal.aborted && setProblem(error.message));
-    return () => ending.abort();
-  }, [current?.modified, mostVersions]);
-
-  const versions = current ? [current, ...older] : [];
-  const shown = versions.find((version) => version.modified === chosen) ?? versions[0];
-  const others = versions.filter((version) => version !== shown);
-  const before = others.find((version) => version.modified === compared) ?? versions[versions.indexOf(shown) + 1];
-  const views = useMemo(() => (shown ? viewsOf(shown.value) : {}), [shown]);
-  const choices = [...(Object.keys(views) as View[]), ...(before ? ['changes' as const] : [])];
-  const view = wanted && choices.includes(wanted) ? wanted : choices[0];
-
-  const change = async (work: () => Promise<void>) => {
-    try {
-      await work();
-      setEditing(false);
-      setProblem('');
-      setChosen(0);
-      setReads((n) => n + 1);
-      onChange();
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
+  const versions = useMemo(() => versionsOf(current, reading.history), [current, reading.history.rows]);
+  const shown = versions.find((version) => version.modified === chosen) ?? current ?? versions[0];
+  const choose = (revision: number) => {
+    setChosen(revision === modified ? 0 : revision);
+    setQuestion(null);
+    setReport(null);
   };
+  const ask = (next: Question) => {
+    hasAsked.current = true;
+    setQuestion(next);
+    setReport(null);
+  };
+  const edit = () => {
+    hasAsked.current = false;
+    setOpened({ text: toText(current?.value ?? '') ?? '', seen: current ?? null });
+    setReport(null);
+  };
+  const done = (stored: Stored, text: string, isFailure?: boolean) => {
+    setWritten(stored);
+    setOpened(null);
+    hasAsked.current = false;
+    choose(0);
+    setReport({ text, isFailure, modified: stored.kv?.modified ?? 0 });
+  };
+  const showButton = (version: KeyValue, title: string) => (
+    <button
+      type="button"
+      disabled={draft !== null}
+      aria-label={`${title}: show the value of revision ${version.modified}`}
+      aria-pressed={version.modified === shown?.modified}
+      onClick={() => (choose(version.modified), pane.current!.querySelector<HTMLElement>('.facts select, pre')?.focus())}
+    >
+      {title}
+    </button>
+  );
+  const describe = ({ events: [{ after, before }] }: Change) =>
+    after
+      ? showButton(after, after.version === 1 ? 'created' : `version ${after.version}`)
+      : <>deleted {before && showButton(before, 'last value')}</>;
 
   return (
-    <section class="value card" aria-label="Value">
+    <section class="value card" aria-label="Value" ref={pane}>
       <div class="title">
         <Link to={back} class="close" aria-label="Close">
           ×
         </Link>
-        <h2>{show(name)}</h2>
+        <h2 tabIndex={-1}>{show(name)}</h2>
       </div>
-      {problem && (
-        <p class="problem" role="alert">
-          {problem}
-        </p>
-      )}
-      {current === null && <p class="empty">This key does not exist.</p>}
-      {mayChange && current === null && !isEditing && (
-        <button type="button" onClick={() => setEditing(true)}>
-          Create it
-        </button>
-      )}
-      {isEditing && <Editor name={name} current={current ?? null} onSave={(value, seen) => change(() => put(name, value, seen))} onCancel={() => (setEditing(false), setReads(reads + 1))} />}
-      {shown && !isEditing && (
-        <>
-          <dl class="facts">
-            <Fact name="Version">
-              {versions.length > 1 ? (
-                <select value={chosen} onChange={(event) => setChosen(Number(event.currentTarget.value))} aria-label="Version">
-                  {versions.map((version, at) => (
-                    <option key={version.modified} value={at && version.modified}>
-                      {titleOf(version)}
-                      {at === 0 && ' (current)'}
-                    </option>
-                  ))}
-                </select>
-              ) : (
-                shown.version
-              )}{' '}
-              {older.length === mostVersions && older.at(-1)!.version > 1 && (
-                <button type="button" onClick={() => setMostVersions(2 * mostVersions)}>
-                  Load older ones
-                </button>
-              )}
-            </Fact>
-            {view === 'changes' && (
-              <Fact name="Compared with version">
-                <select value={before.modified} onChange={(event) => setCompared(Number(event.currentTarget.value))} aria-label="Compared with">
-                  {others.map((version) => (
-                    <option key={version.modified} value={version.modified}>{titleOf(version)}</option>
-                  ))}
-                </select>
-              </Fact>
-            )}
-            <Fact name="Modified in revision">{shown.modified}</Fact>
-            <Fact name="Created in revision">{shown.created}</Fact>
-            <Fact name="Size">{size(shown.value.length)}</Fact>
-            {shown.lease && <Fact name="Lease">{shown.lease}</Fact>}
-          </dl>
-          <div class="choice" role="group" aria-label="Show as">
-            {choices.map((one) => (
-              <button type="button" key={one} aria-pressed={one === view} onClick={() => setWanted(one)}>
-                {titles[one]}
-              </button>
-            ))}
-          </div>
-          {view === 'changes' ? <Difference from={before} to={shown} /> : <Text text={views[view] ?? ''} />}
-          <Command text={etcdctl('get', [name], shown === current ? '' : `--rev=${shown.modified}`)} />
-          {mayChange && shown === current && (
-            <div class="actions">
-              <button type="button" onClick={() => setEditing(true)} disabled={!isEditable(shown.value)}>
+      <Problem text={problem && (found ? `${capital(problem)}. What is shown may be old.` : problem)} />
+      {report?.isFailure && <p class="report error" role="alert">{report.text}</p>}
+      {report && !report.isFailure && report.modified === modified && <p class="report good" role="status">{report.text}</p>}
+      {current === null && !draft && <p>This key does not exist.{shown && ' This is a version that it had.'}</p>}
+      {draft && <Editor name={name} draft={draft} onSaved={(stored) => done(stored, 'Saved.')} onCancel={() => setOpened(null)} />}
+      {shown && !draft && <Version versions={versions} shown={shown} current={modified ?? 0} onChoose={choose} />}
+      {mayChange && !draft && !question && current !== undefined && (
+        <div class="actions">
+          {shown && shown.modified !== modified && (
+            <button type="button" ref={catchFocus} onClick={() => ask({ kind: 'restore', seen: current, version: shown })}>
+              Restore this version…
+            </button>
+          )}
+          {current === null && <button type="button" ref={catchFocus} onClick={edit}>Create it</button>}
+          {current && shown.modified === modified && (
+            <>
+              <button type="button" ref={hasAsked.current ? undefined : catchFocus} onClick={edit} disabled={!isEditable(current.value)}>
                 Edit
               </button>
-              <Delete name={name} onDelete={() => change(async () => (await remove(shown), go(back)))} />
-            </div>
+              <button type="button" ref={catchFocus} onClick={() => ask({ kind: 'delete', seen: current })}>Delete…</button>
+            </>
           )}
-        </>
+        </div>
       )}
+      {mayChange && question?.kind === 'delete' && <Delete seen={question.seen} onDone={done} onBack={() => setQuestion(null)} />}
+      {mayChange && question?.kind === 'restore' && <Restore {...question} onDone={done} onBack={() => setQuestion(null)} />}
+      {!mayChange && !draft && shown && shown.modified !== modified && <p class="faint">To restore this version, tick "allow changes".</p>}
+      {current !== undefined && <Timeline reading={reading} command={etcdctl('history', [name])} describe={describe} />}
     </section>
-  );
-}
-
-function Fact({ name, children }: { name: string; children: preact.ComponentChildren }) {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </div>
-  );
-}
-
-function Text({ text }: { text: string }) {
-  return (
-    <>
-      <pre tabIndex={0}>{showLines(text.slice(0, mostShown)) || <span class="faint">(empty)</span>}</pre>
-      {text.length > mostShown && <p class="faint">Only the beginning is shown. The command below prints all of it.</p>}
-    </>
-  );
-}
-
-function Difference({ from, to }: { from: KeyValue; to: KeyValue }) {
-  const parts = useMemo(() => {
-    const [left, right] = [viewsOf(from.value), viewsOf(to.value)];
-    // YAML does not show a change of white space or of an escape.
-    const view = (['yaml', 'json', 'text'] as const).find((one) => one in left && one in right && left[one] !== right[one]);
-    const [before, after] = [left, right].map((views) => showLines((views[view ?? 'text'] ?? views.hex!).slice(0, mostShown)));
-    return diffLines(before, after, { timeout: 500 });
-  }, [from, to]);
-  return (
-    <pre tabIndex={0} class="difference" aria-label={`Difference between versions ${from.version} and ${to.version}`}>
-      {parts?.map((part, at) => {
-        const sign = part.added ? '+ ' : part.removed ? '- ' : '  ';
-        const text = part.value.replace(/\n$/, '').replace(/^/gm, sign) + '\n';
-        return part.added ? <ins key={at}>{text}</ins> : part.removed ? <del key={at}>{text}</del> : <span key={at}>{text}</span>;
-      }) ?? 'The two versions differ too much to compare them here.'}
-      {Math.max(from.value.length, to.value.length) > mostShown / 5 && <span class="faint">Of large values, only the beginning is compared.</span>}
-    </pre>
-  );
-}
-
-function Delete({ name, onDelete }: { name: Bytes; onDelete: () => void }) {
-  const [isSure, setSure] = useState(false);
-  return isSure ? (
-    <div class="sure">
-      <Command text={etcdctl('del', [name])} />
-      <button type="button" class="danger" onClick={onDelete}>
-        Delete it
-      </button>
-      <button type="button" onClick={() => setSure(false)}>
-        Keep it
-      </button>
-    </div>
-  ) : (
-    <button type="button" onClick={() => setSure(true)}>
-      Delete…
-    </button>
   );
 }

@@ -1,14 +1,23 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type ApiError, session, stream } from '../api';
+import { stream } from '../api';
 import { type Bytes, etcdctl, fromBase64, fromText, show, toText } from '../bytes';
+import { catchFocus } from '../focus';
+import type { RawEvent } from '../history';
 import { type Filter, filterIn, keyIn, keysAt } from '../keyAddress';
-import { type Entry, list, readableRanges } from '../keys';
+import { keysChanged, useKeyChanges } from '../keyChanges';
+import { type Entry, type Listing, list, pageSize } from '../keys';
 import { Command } from '../parts/Command';
+import { Problem } from '../parts/Problem';
 import { rangeOf } from '../prefix';
+import { mayPass, useReading } from '../reading';
 import { Link, go, href } from '../router';
+import { capital } from '../words';
 import { KeyView } from './KeyView';
 import { Matches } from './keys/Matches';
+import { PrefixHistory } from './keys/PrefixHistory';
 import { PrefixTools } from './keys/PrefixTools';
+import { Report } from './keys/Report';
+import { Rights } from './keys/Rights';
 import { Usage } from './keys/Usage';
 import { V2Keys } from './V2Keys';
 
@@ -28,9 +37,14 @@ export function Keys({ query }: { query: URLSearchParams }) {
         </div>
       </div>
       {isV2 ? (
-        <V2Keys path={query.get('path') ?? '/'} />
+        <V2Keys key={query.get('path')} path={query.get('path') ?? '/'} />
       ) : (
-        <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} filter={filterIn(query)} />
+        <V3Keys
+          prefix={keyIn(query.get('prefix')) ?? ''}
+          selected={keyIn(query.get('key'))}
+          filter={filterIn(query)}
+          showsHistory={query.get('show') === 'history'}
+        />
       )}
     </>
   );
@@ -42,92 +56,95 @@ interface Place {
   filter: Filter;
 }
 
-function V3Keys({ prefix, selected, filter }: Place) {
-  const [entries, setEntries] = useState<Entry[] | null>(null);
-  const [next, setNext] = useState<Bytes | null>(null);
-  const [error, setError] = useState<ApiError | null>(null);
-  const [loads, setLoads] = useState(0);
+function V3Keys({ prefix, selected, filter, showsHistory }: Place & { showsHistory: boolean }) {
+  // After a change, the list stays as long as it was.
+  const [wanted, setWanted] = useState({ prefix, entries: pageSize });
+  const atLeast = wanted.prefix === prefix ? wanted.entries : pageSize;
+  const { found: listing, problem, again } = useReading((signal) => list(prefix, atLeast, signal), undefined, `${atLeast} ${prefix}`);
+  useKeyChanges(again);
   const [isWatching, setWatching] = useState(false);
-  const reload = () => setLoads((n) => n + 1);
-  const listed = useRef<Bytes | null>(null);
   const tree = useRef<HTMLElement>(null);
-  const opened = useRef<Element | null>(null);
+  const opened = useRef<HTMLElement | null>(null);
+  const isPartial = listing?.readable !== undefined;
 
   // On a phone the value takes the place of the list, and has to begin at the top. The list returns at the key that was open.
   useLayoutEffect(() => {
-    if (tree.current!.offsetParent === null) scrollTo(0, 0);
-    else if (selected === undefined) opened.current?.scrollIntoView({ block: 'nearest' });
+    if (tree.current!.offsetParent === null) {
+      scrollTo(0, 0);
+    } else if (selected === undefined) {
+      opened.current?.scrollIntoView({ block: 'nearest' });
+      catchFocus(opened.current);
+    }
+  }, [selected, showsHistory]);
+  useLayoutEffect(() => {
     opened.current = tree.current!.querySelector('[aria-current]');
-  }, [selected]);
-
-  useEffect(() => {
-    const ending = new AbortController();
-    // Each letter of a search would otherwise be a request.
-    const timer = setTimeout(async () => {
-      try {
-        // After a change, the list stays as long as it was.
-        const page = await list(prefix, null, ending.signal, listed.current === prefix ? entries?.length : 0);
-        listed.current = prefix;
-        setEntries(page.entries);
-        setNext(page.next);
-        setError(null);
-      } catch (problem) {
-        if (!ending.signal.aborted) setError(problem as ApiError);
-      }
-    }, entries ? 120 : 0);
-    return () => {
-      clearTimeout(timer);
-      ending.abort();
-    };
-  }, [prefix, loads]);
-
-  const more = async () => {
-    const page = await list(prefix, next, new AbortController().signal);
-    setEntries([...entries!, ...page.entries]);
-    setNext(page.next);
-  };
+  });
 
   return (
-    <div class={selected === undefined ? 'keys' : 'keys open'}>
+    <div class={selected === undefined && !showsHistory ? 'keys' : 'keys open'}>
       <section class="tree" aria-label="Keys" ref={tree}>
         <Search prefix={prefix} filter={filter} />
-        {filter.text === '' && <PrefixTools prefix={prefix} onChange={reload} />}
-        {error ? (
-          <Refused error={error} prefix={prefix} />
-        ) : filter.text !== '' ? (
-          <Matches
-            key={keysAt(prefix, undefined, filter)}
-            prefix={prefix}
-            text={fromText(filter.text)}
-            inValues={filter.inValues}
-            list={(keys) => (
-              <Entries entries={keys.map((key) => ({ key, isFolder: false }))} prefix={prefix} selected={selected} filter={filter} />
-            )}
-          />
-        ) : entries === null ? (
-          <p class="empty">Reading…</p>
-        ) : entries.length === 0 ? (
-          <p class="empty">{prefix ? `No key begins with ${show(prefix)}` : 'There are no keys yet.'}</p>
-        ) : (
-          <Entries entries={entries} prefix={prefix} selected={selected} filter={filter} />
+        {filter.text === '' && <PrefixTools prefix={prefix} isReadable={!isPartial} />}
+        {!showsHistory && <Report />}
+        <Problem text={problem && (listing?.prefix === prefix ? `${capital(problem)}. The list may be old.` : problem)} />
+        {!listing && !problem && <p class="empty">Reading…</p>}
+        {listing && (listing.prefix === prefix || !problem) && (
+          <Listed listing={listing} selected={selected} filter={filter} onMore={(entries) => setWanted({ prefix, entries })} />
         )}
-        {next !== null && !error && filter.text === '' && (
-          <button type="button" class="more" onClick={() => more().catch(setError)}>
+        {listing && !isPartial && (
+          <div class="below">
+            <label class="switch">
+              <input type="checkbox" checked={isWatching} onChange={(event) => setWatching(event.currentTarget.checked)} />
+              show changes live
+            </label>
+            <Command text={etcdctl('get', [prefix], '--prefix --keys-only')} />
+          </div>
+        )}
+        {isWatching && !isPartial && <Changes key={prefix} prefix={prefix} />}
+      </section>
+      {selected !== undefined ? (
+        <KeyView key={selected} name={selected} back={keysAt(prefix, undefined, filter)} />
+      ) : showsHistory ? (
+        <PrefixHistory key={prefix} prefix={prefix} />
+      ) : (
+        <Usage key={prefix} prefix={prefix} />
+      )}
+    </div>
+  );
+}
+
+/** While the next prefix is read, this still shows the last one, under its own name. */
+function Listed({ listing, selected, filter, onMore }: Omit<Place, 'prefix'> & { listing: Listing; onMore: (entries: number) => void }) {
+  const { prefix, spans, entries, hasMore, readable } = listing;
+  const place = { prefix, selected, filter };
+  const isKey = prefix !== '' && !prefix.endsWith('/') && spans[0]?.from === prefix;
+  return (
+    <div class="listed">
+      {readable && <Rights listing={listing} />}
+      {filter.text !== '' && spans.length > 0 ? (
+        <Matches
+          key={keysAt(prefix, undefined, filter) + JSON.stringify(spans)}
+          spans={spans}
+          text={fromText(filter.text)}
+          inValues={filter.inValues}
+          list={(keys) => <Entries entries={keys.map((key) => ({ key, isFolder: false }))} {...place} />}
+        />
+      ) : entries.length > 0 ? (
+        <Entries key={prefix} entries={entries} {...place} />
+      ) : (
+        !readable && <p class="empty">{prefix ? `No key begins with ${show(prefix)}` : 'There are no keys.'}</p>
+      )}
+      {hasMore && filter.text === '' && (
+        <div>
+          <button type="button" class="more" onClick={() => onMore(entries.length + pageSize)}>
             Show more
           </button>
-        )}
-        <div class="below">
-          <label class="switch">
-            <input type="checkbox" checked={isWatching} onChange={(event) => setWatching(event.currentTarget.checked)} /> show changes live
-          </label>
-          <Command text={etcdctl('get', [prefix], '--prefix --keys-only')} />
         </div>
-        {isWatching && <Changes key={prefix} prefix={prefix} onChange={reload} />}
-      </section>
-      {selected === undefined ? (
-        <Usage key={prefix} prefix={prefix} changes={loads} />
-      ) : (
-        <KeyView key={selected} name={selected} back={keysAt(prefix, undefined, filter)} onChange={reload} changes={loads} />
+      )}
+      {isKey && entries[0]?.key !== prefix && selected !== prefix && (
+        <p class="faint">
+          If <code>{show(prefix)}</code> was deleted: <Link to={keysAt(prefix, prefix, filter)}>the history of this key</Link>
+        </p>
       )}
     </div>
   );
@@ -158,6 +175,7 @@ function Search({ prefix, filter }: Place) {
         type="search"
         value={toText(prefix) ?? show(prefix)}
         onInput={(event) => go(keysAt(fromText(event.currentTarget.value), undefined, filter), true)}
+        onKeyDown={(event) => event.key === 'Enter' && prefix !== '' && !prefix.endsWith('/') && go(keysAt(prefix, prefix, filter))}
         placeholder="Keys that begin with…"
         aria-label="Keys that begin with"
         aria-keyshortcuts="/"
@@ -211,26 +229,39 @@ interface Change {
   key: Bytes;
 }
 
+interface Watched {
+  created?: boolean;
+  cancel_reason?: string;
+  events?: RawEvent[];
+}
+
 /** With more changes than this in a second the watch pauses, so that a busy prefix costs the member and the browser little. */
 const mostChanges = 200;
 const busyPause = 3000;
 
-/** The latest changes below a prefix, as they happen. */
-function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) {
+/** The latest changes below a prefix, as they happen. A watch that breaks is begun again. */
+function Changes({ prefix }: { prefix: Bytes }) {
   const [changes, setChanges] = useState<Change[]>([]);
   const [problem, setProblem] = useState('');
-  const [pauses, setPauses] = useState(0);
+  const [gap, setGap] = useState('');
+  const [attempt, setAttempt] = useState(0);
   const count = useRef(0);
   useEffect(() => {
     const ending = new AbortController();
     let timer = 0;
     let pause = 0;
     let second = { began: 0, changes: 0 };
+    const resume = () => void (pause = window.setTimeout(() => setAttempt(attempt + 1), busyPause));
     (async () => {
       const create_request = rangeOf(prefix);
       try {
-        for await (const { events = [], cancel_reason } of stream<{ cancel_reason?: string; events?: { type?: string; kv: { key: string } }[] }>('watch', { create_request }, ending.signal)) {
+        for await (const { events = [], created, cancel_reason } of stream<Watched>('watch', { create_request }, ending.signal)) {
           if (cancel_reason) throw new Error(cancel_reason);
+          if (created) {
+            setProblem('');
+            // Keys may have changed before the watch began.
+            keysChanged.notify();
+          }
           if (events.length === 0) continue;
           const time = new Date().toLocaleTimeString([], { hour12: false });
           const latest = events.slice(-30).map((event) => ({ number: count.current++, time, isDelete: event.type === 'DELETE', key: fromBase64(event.kv.key) }));
@@ -238,18 +269,23 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
           // The list is read again once for many changes.
           timer ||= window.setTimeout(() => {
             timer = 0;
-            onChange();
+            keysChanged.notify();
           }, 500);
           if (Date.now() - second.began > 1000) second = { began: Date.now(), changes: 0 };
           second.changes += events.length;
           if (second.changes > mostChanges) {
-            pause = window.setTimeout(() => setPauses(pauses + 1), busyPause);
+            setGap('There are too many changes to show each one. A longer prefix has fewer.');
+            resume();
             return ending.abort();
           }
         }
-        setProblem('The member has ended the watch.');
+        throw new Error('the member has ended it');
       } catch (error) {
-        if (!ending.signal.aborted) setProblem((error as Error).message);
+        if (ending.signal.aborted) return;
+        const { message } = error as Error;
+        setProblem(`The watch has stopped: ${error instanceof TypeError ? 'the connection broke' : message}.`);
+        setGap('Changes that were made while the watch had stopped are not shown here.');
+        if (mayPass(error) && !/permission denied/.test(message)) resume();
       }
     })();
     return () => {
@@ -257,11 +293,11 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
       clearTimeout(pause);
       ending.abort();
     };
-  }, [pauses]);
+  }, [attempt]);
   return (
     <div class="changes" aria-live="polite">
       {problem ? <p class="problem">{problem}</p> : changes.length === 0 && <p class="empty">Waiting for changes…</p>}
-      {pauses > 0 && <p class="faint">There are too many changes to show each one. A longer prefix has fewer.</p>}
+      {gap && <p class="faint">{gap}</p>}
       <ol>
         {changes.map((change) => (
           <li key={change.number}>
@@ -269,41 +305,6 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
           </li>
         ))}
       </ol>
-    </div>
-  );
-}
-
-/** Without the right to read here: where this user may read. */
-function Refused({ error, prefix }: { error: ApiError; prefix: Bytes }) {
-  const [ranges, setRanges] = useState<{ key: Bytes; isPrefix: boolean }[] | null>(null);
-  const { isDenied } = error;
-  useEffect(() => {
-    if (!isDenied) return;
-    readableRanges().then(
-      (found) => setRanges(found.map((one) => ({ key: fromBase64(one.key), isPrefix: Boolean(one.range_end) }))),
-      () => setRanges([]),
-    );
-  }, [isDenied]);
-  if (!isDenied) return <p class="problem">{error.message}</p>;
-  return (
-    <div class="refused">
-      <p>
-        {session.user || 'This user'} may not read {prefix ? <code>{show(prefix)}</code> : 'all keys'}.
-      </p>
-      {ranges && ranges.length > 0 && (
-        <>
-          <p>These may be read:</p>
-          <ul class="entries">
-            {ranges.map(({ key, isPrefix }) => (
-              <li key={key}>
-                <Link to={isPrefix ? keysAt(key) : keysAt(key, key)} class={isPrefix ? 'folder' : 'key'}>
-                  {show(key)}
-                </Link>
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
     </div>
   );
 }

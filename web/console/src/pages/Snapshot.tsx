@@ -1,4 +1,5 @@
 import { size } from '../bytes';
+import { catchFocus } from '../focus';
 import { Command } from '../parts/Command';
 import { Problem } from '../parts/Problem';
 import { Progress } from '../parts/Progress';
@@ -20,7 +21,7 @@ export function Snapshot() {
           />
         ) : (
           <div class="actions">
-            <button type="button" class="main" onClick={() => start(downloadSnapshot)}>Download a snapshot</button>
+            <button type="button" ref={catchFocus} class="main" onClick={() => start(downloadSnapshot)}>Download a snapshot</button>
             <Command text="etcdctl snapshot save backup.db" />
           </div>
         )}

@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks';
 import { type Access, type Permission, readAccess } from '../access';
 import { type Bytes, fromBase64, fromText, showName } from '../bytes';
 import { useChanges } from '../parts/Changes';
@@ -7,7 +6,9 @@ import { Problem } from '../parts/Problem';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 import { go, href } from '../router';
-import { AccessEditor, type Subject } from './access/AccessEditor';
+import { capital } from '../words';
+import { AccessEditor } from './access/AccessEditor';
+import { type Subject, setSubject, useSubject } from './access/typed';
 import { ClientCertificates } from './ClientCertificates';
 
 interface TableProps {
@@ -18,20 +19,20 @@ interface TableProps {
 
 export function UsersAndRoles({ query, now }: { query: URLSearchParams; now?: number }) {
   const { found: access, problem, again } = useReading(readAccess);
-  const [subject, setSubject] = useState<Subject | null>(null);
+  const subject = useSubject();
   const mayChange = useChanges();
   if (!access) return problem ? <Problem text={problem} /> : <p class="empty">Reading…</p>;
   const onEdit = mayChange && !access.isPartial ? setSubject : undefined;
   return (
     <>
-      <Problem text={problem} />
+      <Problem text={problem && `${capital(problem)}. These users and roles may be old.`} />
       {access.users.length > 0 && (
         <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />
       )}
       {(access.users.length > 0 || onEdit) && <Users access={access} onEdit={onEdit} />}
       {(access.roles.size > 0 || onEdit) && <Roles access={access} onEdit={onEdit} />}
       {now && <ClientCertificates access={access} now={now} />}
-      {subject && onEdit && <AccessEditor access={access} subject={subject} onSubject={setSubject} onChange={again} />}
+      {subject && onEdit && <AccessEditor access={access} subject={subject} onChange={again} />}
     </>
   );
 }

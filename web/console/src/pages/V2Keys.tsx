@@ -1,7 +1,8 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { callV2 } from '../api';
 import { fromText, shellWord, show, showLines } from '../bytes';
 import { Command } from '../parts/Command';
+import { useReading } from '../reading';
 import { Link, href } from '../router';
 
 interface Node {
@@ -18,21 +19,10 @@ const pageSize = 100;
 
 const at = (path: string) => href('keys', { api: 'v2', path });
 
-/** Keys of the v2 API, which has a store of its own. */
+/** Keys of the v2 API, which has a store of its own. Another path needs another `key`. */
 export function V2Keys({ path }: { path: string }) {
-  const [node, setNode] = useState<Node | null>(null);
-  const [problem, setProblem] = useState('');
+  const { found: node, problem } = useReading(async (signal) => (await callV2<{ node: Node }>(path, { signal })).node);
   const [most, setMost] = useState(pageSize);
-  useEffect(() => {
-    const ending = new AbortController();
-    setNode(null);
-    setMost(pageSize);
-    callV2<{ node: Node }>(path, { signal: ending.signal }).then(
-      (answer) => (setNode(answer.node), setProblem('')),
-      (error: Error) => !ending.signal.aborted && setProblem(error.message),
-    );
-    return () => ending.abort();
-  }, [path]);
 
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
   const nodes = [...(node?.nodes ?? [])].sort((left, right) => (left.key! < right.key! ? -1 : 1));

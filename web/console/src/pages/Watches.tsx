@@ -3,6 +3,7 @@ import { type Cluster, pageOf } from '../cluster';
 import { KeyRange } from '../parts/KeyRange';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
+import { capital } from '../words';
 
 /** src/services/Etcd.Console/Live/WatchList.cs writes it. */
 interface WatchList {
@@ -20,7 +21,7 @@ export function Watches({ cluster }: { cluster: Cluster | null }) {
         {found?.all === false ? 'Your watches' : 'Watches'} on this member{' '}
         {found && <small>{found.count.toLocaleString('en')} in all{found.count > found.watches.length && `, ${found.watches.length} shown`}</small>}
       </h2>
-      {problem && <p class="problem">{problem}</p>}
+      {problem && <p class="problem">{found ? `${capital(problem)}. These watches may be old.` : problem}</p>}
       {found && found.count > 0 && (
         <Table columns={['Client', 'Watches', 'Behind']}>
           {found.watches.map((watch, at) => (

@@ -1,9 +1,16 @@
+import { session } from '../api';
 import { notifier, useShared } from '../shared';
 
 let allowed = false;
+let allowedBy = '';
 const switched = notifier();
 
-/** Whether the page may change anything: off until its user says so, and after each reload. */
+session.onChange(() => {
+  allowed &&= allowedBy === session.user;
+  switched.notify();
+});
+
+/** Whether the page may change anything: off until its user says so, and after each reload or log-out. */
 export const useChanges = (): boolean => useShared(() => allowed, switched.subscribe);
 
 export function ChangesSwitch() {
@@ -15,6 +22,7 @@ export function ChangesSwitch() {
         checked={value}
         onChange={(event) => {
           allowed = event.currentTarget.checked;
+          allowedBy = session.user;
           switched.notify();
         }}
       />

@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { session } from '../api';
 import { useShared } from '../shared';
 
@@ -6,6 +6,9 @@ export function LogIn() {
   const [problem, setProblem] = useState(session.canLogOut ? 'Your log-in has ended. Log in again to continue where you were.' : '');
   const [busy, setBusy] = useState(false);
   const logOutProblem = useShared(() => session.logOutProblem, session.onChange);
+  const fields = useRef<HTMLFormElement>(null);
+  // The browser heeds `autofocus` only once for a page.
+  useLayoutEffect(() => fields.current!.querySelector<HTMLElement>(session.canLogOut ? '[name=password]' : '[name=name]')!.focus(), []);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
@@ -20,12 +23,12 @@ export function LogIn() {
     setBusy(false);
   };
   return (
-    <form class="login card" onSubmit={submit}>
+    <form ref={fields} class="login card" onSubmit={submit}>
       <h1>Log in</h1>
       <p>This cluster has authentication on. You will see and do here what your user may.</p>
       <label>
         Name
-        <input name="name" autocomplete="username" defaultValue={session.user} required autofocus />
+        <input name="name" autocomplete="username" defaultValue={session.user} required />
       </label>
       <label>
         Password

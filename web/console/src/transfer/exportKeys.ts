@@ -1,6 +1,7 @@
 /** Writes the keys of a prefix as `etcdctl get --prefix -w json` does. */
 import type { Bytes } from '../bytes';
 import { type Page, pagesOf } from '../prefix';
+import { spanOf } from '../spans';
 import { Download } from './download';
 
 /** The gateway quotes its numbers, and etcdctl does not. They stay text here, because JavaScript would round IDs. */
@@ -14,7 +15,7 @@ export async function exportKeys(prefix: Bytes, onProgress: (done: number, total
   let first: Page | undefined;
   let count = 0;
   try {
-    for await (const page of pagesOf({ prefix, isOneRevision: true }, signal)) {
+    for await (const page of pagesOf({ span: spanOf(prefix), isOneRevision: true }, signal)) {
       if (!first) file.add(`{"header":${objectOf(page.header, ['cluster_id', 'member_id', 'revision', 'raft_term'])},"kvs":[`);
       first ??= page;
       const kvs = page.kvs.map((one) => objectOf(one, ['key', 'create_revision', 'mod_revision', 'version', 'value', 'lease']));

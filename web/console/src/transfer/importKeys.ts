@@ -1,5 +1,5 @@
 /** Compares the keys of a file with the cluster's, then writes them in transactions that fit the member's limits. */
-import { ApiError, callPatiently, data, session } from '../api';
+import { callPatiently, data, hadNoEffect, session } from '../api';
 import { fromText, show, size, toBase64 } from '../bytes';
 import type { RawKeyValue } from '../keys';
 import type { FileKey } from './keyFile';
@@ -87,7 +87,7 @@ export async function runImport({ steps, limits }: Plan, onProgress: (done: numb
     }));
     try {
       const { succeeded } = await callPatiently<{ succeeded?: boolean }>('kv/txn', { compare, success }, AbortSignal.timeout(120_000));
-      if (!succeeded) return { written, unknown: 0, problem: 'somebody else changed one of the next keys after the comparison' };
+      if (!succeeded) return { written, unknown: 0, problem: 'one of the next keys was changed after the comparison' };
     } catch (error) {
       return { written, unknown: hadNoEffect(error) ? 0 : batch.length, problem: (error as Error).message };
     }
@@ -96,6 +96,3 @@ export async function runImport({ steps, limits }: Plan, onProgress: (done: numb
   }
   return { written, unknown: 0 };
 }
-
-/** Compat: a member raises its space alarm when it applies a write, and reports that write as failed although it is stored. */
-const hadNoEffect = (error: unknown) => error instanceof ApiError && error.isRejection && !/database space exceeded/.test(error.message);

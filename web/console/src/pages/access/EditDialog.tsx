@@ -1,10 +1,12 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Edit } from '../../accessEdits';
 import { call, failureOf } from '../../api';
+import { takeFocus } from '../../focus';
 import { Command } from '../../parts/Command';
 import { Dialog } from '../../parts/Dialog';
 import { Problem } from '../../parts/Problem';
+import { clearFields } from './typed';
 
 /** `after` runs when the edit has been made. */
 export type Propose = (edit: Edit, after?: () => void) => void;
@@ -20,7 +22,16 @@ interface Props {
 export function EditDialog({ title, onChange, onClose, children }: Props) {
   const [proposed, setProposed] = useState<{ edit: Edit; after?: () => void } | null>(null);
   const [done, setDone] = useState({ count: 0, command: '' });
+  const [proposer, setProposer] = useState<HTMLElement | null>(null);
+  useLayoutEffect(() => {
+    if (!proposed) proposer?.focus();
+  }, [proposed, proposer]);
+  const propose: Propose = (edit, after) => {
+    setProposer(document.activeElement as HTMLElement | null);
+    setProposed({ edit, after });
+  };
   const finish = () => {
+    clearFields();
     setDone({ count: done.count + 1, command: proposed!.edit.command });
     setProposed(null);
     proposed!.after?.();
@@ -30,24 +41,23 @@ export function EditDialog({ title, onChange, onClose, children }: Props) {
     <Dialog title={title} onClose={onClose}>
       {/* Hidden, so that Back finds what was typed; replaced after an edit, so that no password stays. */}
       <div class="forms" hidden={proposed !== null} key={done.count}>
-        {done.command && <p class="report good" role="status">Done: {done.command}</p>}
-        {children((edit, after) => setProposed({ edit, after }))}
+        {done.command && <p class="report good" role="status" tabIndex={-1} ref={takeFocus}>Done: {done.command}</p>}
+        {children(propose)}
       </div>
-      {proposed && <Confirm edit={proposed.edit} onDone={finish} onBack={() => setProposed(null)} />}
+      {proposed && <Confirm edit={proposed.edit} onDone={finish} onFailure={onChange} onBack={() => setProposed(null)} />}
     </Dialog>
   );
 }
 
-function Confirm({ edit, onDone, onBack }: { edit: Edit; onDone: () => void; onBack: () => void }) {
+function Confirm({ edit, onDone, onFailure, onBack }: { edit: Edit; onDone: () => void; onFailure: () => void; onBack: () => void }) {
   const [problem, setProblem] = useState('');
   const [isBusy, setBusy] = useState(false);
-  const back = useRef<HTMLButtonElement>(null);
-  useEffect(() => back.current!.focus(), []);
   const make = () => {
     setBusy(true);
     call(edit.path, edit.request).then(onDone, (error) => {
       setProblem(failureOf(error));
       setBusy(false);
+      onFailure();
     });
   };
   return (
@@ -57,7 +67,7 @@ function Confirm({ edit, onDone, onBack }: { edit: Edit; onDone: () => void; onB
       <Problem text={problem} />
       <div class="actions">
         <button type="button" class={edit.warning ? 'danger' : 'main'} disabled={isBusy} onClick={make}>{edit.title}</button>
-        <button type="button" ref={back} onClick={onBack}>Back</button>
+        <button type="button" ref={takeFocus} onClick={onBack}>Back</button>
       </div>
     </>
   );

@@ -1,17 +1,18 @@
-import { useState } from 'preact/hooks';
 import type { Access, Permission } from '../../access';
 import { addRole, deleteRole, grantPermission, revokePermission } from '../../accessEdits';
 import { fromText, toBase64 } from '../../bytes';
 import { PermissionText } from '../../parts/PermissionText';
 import { rangeOf } from '../../prefix';
 import { type Propose, withFields } from './EditDialog';
+import { useField } from './typed';
 
 export function NewRole({ propose, onAdded }: { propose: Propose; onAdded: (name: string) => void }) {
+  const name = useField('name');
   return (
     <form onSubmit={withFields((field) => propose(addRole(field('name')), () => onAdded(field('name'))))}>
       <label>
         Name
-        <input name="name" required autocomplete="off" autocapitalize="off" spellcheck={false} />
+        <input {...name} required autocomplete="off" autocapitalize="off" spellcheck={false} />
       </label>
       <div class="actions"><button class="main">Add…</button></div>
     </form>
@@ -19,11 +20,11 @@ export function NewRole({ propose, onAdded }: { propose: Propose; onAdded: (name
 }
 
 export function RoleForms({ access, name, propose, onDeleted }: { access: Access; name: string; propose: Propose; onDeleted: () => void }) {
-  const [scope, setScope] = useState('prefix');
+  const [right, scope, path] = [useField('type'), useField('scope', 'prefix'), useField('key')];
   const permissions = access.roles.get(name) ?? [];
   const grant = withFields((field) => {
     const key = fromText(field('key'));
-    const range = scope === 'key' ? { key: toBase64(key) } : rangeOf(key);
+    const range = scope.value === 'key' ? { key: toBase64(key) } : rangeOf(key);
     propose(grantPermission(name, { permType: (field('type') || undefined) as Permission['permType'], ...range }));
   });
   return (
@@ -41,20 +42,20 @@ export function RoleForms({ access, name, propose, onDeleted }: { access: Access
       <h3>Another permission</h3>
       <form onSubmit={grant}>
         <div class="actions">
-          <select name="type" aria-label="Right">
+          <select {...right} aria-label="Right">
             <option value="">read</option>
             <option value="WRITE">write</option>
             <option value="READWRITE">read and write</option>
           </select>
-          <select aria-label="Which keys" value={scope} onChange={(event) => setScope(event.currentTarget.value)}>
+          <select {...scope} aria-label="Which keys">
             <option value="prefix">keys that begin with</option>
             <option value="key">the key</option>
             <option value="all">all keys</option>
           </select>
         </div>
-        {scope !== 'all' && (
+        {scope.value !== 'all' && (
           <input
-            name="key"
+            {...path}
             class="mono"
             aria-label="Key or prefix"
             placeholder="such as /app/"

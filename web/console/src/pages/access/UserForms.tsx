@@ -1,21 +1,22 @@
-import { useState } from 'preact/hooks';
 import type { Access } from '../../access';
 import { addUser, changePassword, deleteUser, grantRole, revokeRole } from '../../accessEdits';
 import { showName } from '../../bytes';
 import { type Propose, withFields } from './EditDialog';
+import { keepField, useField } from './typed';
 
 export function NewUser({ propose, onAdded }: { propose: Propose; onAdded: (name: string) => void }) {
-  const [hasPassword, setHasPassword] = useState(true);
+  const name = useField('name');
+  const hasPassword = useField('login', 'password').value === 'password';
   const add = withFields((field) => propose(addUser(field('name'), hasPassword ? field('password') : null), () => onAdded(field('name'))));
   return (
     <form onSubmit={add}>
       <label>
         Name
-        <input name="name" required autocomplete="off" autocapitalize="off" spellcheck={false} />
+        <input {...name} required autocomplete="off" autocapitalize="off" spellcheck={false} />
       </label>
       {hasPassword && <NewPassword />}
       <label class="switch">
-        <input type="checkbox" checked={!hasPassword} onChange={(event) => setHasPassword(!event.currentTarget.checked)} />
+        <input type="checkbox" checked={!hasPassword} onChange={() => keepField('login', hasPassword ? 'certificate' : 'password')} />
         no password: the user is named by a client certificate
       </label>
       <div class="actions"><button class="main">Add…</button></div>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { failureOf } from '../../api';
 import { type Bytes, etcdctl, show } from '../../bytes';
+import { keysChanged } from '../../keyChanges';
 import { Command } from '../../parts/Command';
 import { Dialog } from '../../parts/Dialog';
 import { KeySample } from '../../parts/KeySample';
@@ -8,21 +9,29 @@ import { Problem } from '../../parts/Problem';
 import { type Census, countKeys, deletePrefix } from '../../prefix';
 import { useReading } from '../../reading';
 import { counted } from '../../words';
+import { reporter } from './Report';
 
-export function DeletePrefix({ prefix, onDone, onClose }: { prefix: Bytes; onDone: (report: string) => void; onClose: () => void }) {
+export function DeletePrefix({ prefix, onClose }: { prefix: Bytes; onClose: () => void }) {
   const { found, problem, again } = useReading((signal) => countKeys(prefix, signal));
   const [hasGrown, setGrown] = useState(false);
   const [failure, setFailure] = useState('');
   const [isBusy, setBusy] = useState(false);
   const remove = async (census: Census | null) => {
+    const report = reporter();
     setBusy(true);
+    setFailure('');
+    setGrown(false);
     try {
       const deleted = await deletePrefix(prefix, census);
-      if (deleted !== null) return onDone(`Deleted ${counted(deleted, 'key')}.`);
+      if (deleted !== null) {
+        report(`Deleted ${counted(deleted, 'key')}. "History" shows the deletion, and can bring keys back.`);
+        return onClose();
+      }
       setGrown(true);
     } catch (error) {
       setFailure(failureOf(error));
     }
+    keysChanged.notify();
     again();
     setBusy(false);
   };

@@ -1,25 +1,21 @@
 import { useState } from 'preact/hooks';
 import { type Bytes, fromText, toText } from '../../bytes';
-import { keysAt } from '../../keyAddress';
-import { put } from '../../keys';
+import { keepDraft, newKey, useDrafts } from '../../drafts';
+import { keyAt } from '../../keyAddress';
+import type { Stored } from '../../keys';
 import { Dialog } from '../../parts/Dialog';
-import { Problem } from '../../parts/Problem';
 import { go } from '../../router';
 import { Editor } from '../KeyEditor';
 
-export function NewKey({ prefix, onChange, onClose }: { prefix: Bytes; onChange: () => void; onClose: () => void }) {
-  const [text, setText] = useState(toText(prefix) ?? '');
-  const [problem, setProblem] = useState('');
-  const key = fromText(text);
-  const create = async (value: Bytes) => {
-    try {
-      await put(key, value, null);
-      go(keysAt(key.slice(0, key.lastIndexOf('/') + 1), key));
-      onChange();
-      onClose();
-    } catch (error) {
-      setProblem((error as Error).message);
-    }
+/** Closing the dialog keeps its draft. Only Cancel discards it. */
+export function NewKey({ prefix, onClose }: { prefix: Bytes; onClose: () => void }) {
+  const kept = useDrafts().get(newKey);
+  const [blank] = useState({ name: toText(prefix) ?? '', text: '', seen: null });
+  const draft = kept ?? blank;
+  const name = draft.name ?? '';
+  const show = ({ kv }: Stored) => {
+    onClose();
+    if (kv) go(keyAt(kv.key));
   };
   return (
     <Dialog title="New key" onClose={onClose}>
@@ -27,17 +23,16 @@ export function NewKey({ prefix, onChange, onClose }: { prefix: Bytes; onChange:
         Key
         <input
           class="mono"
-          value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
+          value={name}
+          onInput={(event) => keepDraft(newKey, { ...draft, name: event.currentTarget.value, isInDoubt: false })}
           spellcheck={false}
           autocapitalize="off"
           autofocus
         />
       </label>
-      {text !== text.trim() && <p class="notice">The key begins or ends with white space.</p>}
-      <Problem text={problem} />
+      {name !== name.trim() && <p class="notice">The key begins or ends with white space.</p>}
       <b class="label">Value</b>
-      <Editor name={key} current={null} onSave={create} onCancel={onClose} />
+      <Editor name={fromText(name)} draft={draft} onSaved={show} onCancel={onClose} />
     </Dialog>
   );
 }

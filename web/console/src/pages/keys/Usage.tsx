@@ -1,8 +1,9 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { type ApiError, call } from '../../api';
+import { call, isDenial } from '../../api';
 import { type Bytes, etcdctl, fromBase64, show, size, toBase64 } from '../../bytes';
 import { keysAt } from '../../keyAddress';
+import { useKeyChanges } from '../../keyChanges';
 import { Command } from '../../parts/Command';
+import { useReading } from '../../reading';
 import { Link } from '../../router';
 import { counted } from '../../words';
 
@@ -44,36 +45,30 @@ const parse = (raw: RawSizes = {}): Sizes =>
   ({ keys: Number(raw.keys ?? 0), live: Number(raw.live_bytes ?? 0), history: Number(raw.history_bytes ?? 0) });
 const bytesOf = (sizes: Sizes): number => sizes.live + sizes.history;
 
-/** The figures of `etcdctl du` for a prefix. They are measured again when the count of changes grows. */
-export function Usage({ prefix, changes }: { prefix: Bytes; changes: number }) {
-  const [measured, setMeasured] = useState<Measured | null>(null);
-  const [error, setError] = useState<ApiError | null>(null);
-  const hasMeasuredRef = useRef(false);
-  const encoded = toBase64(prefix);
-  useEffect(() => {
-    const ending = new AbortController();
-    // The member visits every key with the prefix, so the page waits until the typing or the changes pause.
-    const timer = setTimeout(async () => {
-      try {
-        const request = { prefix: encoded, depth: 1, limit: mostRows, serializable: true };
-        setMeasured(await call<Measured>('space/usage', request, ending.signal));
-        setError(null);
-        hasMeasuredRef.current = true;
-      } catch (problem) {
-        if (!ending.signal.aborted) setError(problem as ApiError);
-      }
-    }, hasMeasuredRef.current ? 1000 : 250);
-    return () => {
-      clearTimeout(timer);
-      ending.abort();
-    };
-  }, [changes, encoded]);
+/** The member visits every key with the prefix, so the page waits until the typing pauses. */
+const typingPause = 250;
+
+/** Null if this user may read nothing there. */
+async function measure(prefix: Bytes, signal: AbortSignal): Promise<Measured | null> {
+  await new Promise((resume) => setTimeout(resume, typingPause));
+  try {
+    return await call<Measured>('space/usage', { prefix: toBase64(prefix), depth: 1, limit: mostRows, serializable: true }, signal);
+  } catch (error) {
+    if (isDenial(error)) return null;
+    throw error;
+  }
+}
+
+/** The figures of `etcdctl du` for a prefix; another prefix needs another `key`. */
+export function Usage({ prefix }: { prefix: Bytes }) {
+  const { found: measured, problem, again } = useReading((signal) => measure(prefix, signal));
+  useKeyChanges(again);
   return (
     <section class="usage" aria-label="Sizes">
-      {error
-        ? !error.isDenied && <p class="faint">The sizes could not be measured: {error.message}</p>
+      {problem
+        ? <p class="faint">The sizes could not be measured: {problem}</p>
         : measured && bytesOf(parse(measured.total)) > 0 && <Figures prefix={prefix} measured={measured} />}
-      <p class="empty">Choose a key to see its value and its older versions.</p>
+      <p class="empty">Choose a key to see its value and its history.</p>
     </section>
   );
 }
@@ -92,7 +87,7 @@ function Figures({ prefix, measured }: { prefix: Bytes; measured: Measured }) {
     const key = prefix + fromBase64(raw.name);
     const sizes = parse(raw.sizes);
     const note = `${raw.cut ? '…' : ''}${sizes.keys === 0 ? ' (deleted)' : ''}`;
-    return { ...sizes, title: titleOf(key) + note, to: note ? undefined : keysAt(prefix, key) };
+    return { ...sizes, title: titleOf(key) + note, to: raw.cut ? undefined : keysAt(prefix, key) };
   });
   return (
     <>

@@ -1,6 +1,8 @@
 // Deleting, exporting and importing a prefix, and snapshots. The member `guarded` allows 8 operations and 64 KiB in a request.
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { base64, call, checkAccess, download, expect, open, part, press, put, putAll, setup, valueOf } from './browser.js';
 
 const server = setup.guarded;
@@ -8,8 +10,16 @@ const run = (program, ...words) => execFileSync(program, words, { encoding: 'utf
 const stored = async (prefix) => (await call('kv/range', { key: base64(`${prefix}/`), range_end: base64(`${prefix}0`) }, server)).kvs ?? [];
 const contents = (kvs) => JSON.stringify(kvs.map(({ key, value }) => [key, value]));
 const fileOf = (pairs) => JSON.stringify({ kvs: pairs.map(([key, value, lease]) => ({ key: base64(key), value: base64(value), lease })) });
-const choose = (page, content) =>
-  page.locator('[type=file]').setInputFiles({ name: 'keys.json', mimeType: '', buffer: Buffer.from(content) });
+const folder = mkdtempSync(join(tmpdir(), 'etcd-console-'));
+process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+let files = 0;
+
+/** By a path, because a large buffer takes Playwright up to a minute on a busy machine. */
+function choose(page, content) {
+  const path = join(folder, `keys-${++files}.json`);
+  writeFileSync(path, content);
+  return page.locator('[type=file]').setInputFiles(path);
+}
 
 async function openWithChanges(page, prefix) {
   await open(page, `keys?prefix=${prefix}`, server);

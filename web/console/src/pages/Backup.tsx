@@ -5,7 +5,7 @@ import { type Cluster, pageOf } from '../cluster';
 import { Command } from '../parts/Command';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
-import { capital } from '../words';
+import { capital, localTime } from '../words';
 import { Snapshot } from './Snapshot';
 
 /** archivepb.ArchiveStatusResponse as the JSON gateway writes it: numbers are strings, and what is zero or empty is left out. */
@@ -35,7 +35,7 @@ interface Span {
 }
 
 /** In the reader's zone. */
-const time = (milliseconds: string) => new Date(Number(milliseconds)).toLocaleString('sv');
+const time = (milliseconds: string) => localTime(Number(milliseconds));
 
 export function Backup({ cluster }: { cluster: Cluster | null }) {
   const { found, problem } = useReading((signal) => call<Status>('archive/status', {}, signal), 1000);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
+using Etcd.Audit.Records;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
@@ -23,13 +24,16 @@ internal static class SearchCommand
         Flag.Text("key", "", @"Requests for this key, and ranges and leases that deleted it (\xNN is any byte)"),
         Flag.Text("prefix", "", "The same for all keys with this prefix"),
         Flag.Text("user", "", "Requests by or about this user, failed logins included"),
+        Flag.List("verb", "", "Requests with these verbs, or that do this to a key: delete, put, \"user.*\", changes, reads"),
         Flag.Text("since", "", "Only from this time on: \"2026-12-26 14:05\", \"10m ago\""),
+        Flag.Text("until", "", "Only up to this time"),
         KeyFlag.Create(),
         Flag.Unsigned("limit", 10_000, "Show only so many of the newest lines", largest: int.MaxValue)).With(Evidence.Flags());
 
     private static async Task RunAsync(Invocation invocation)
     {
-        AuditFile[] files = AuditCommands.FilesOf(invocation, "etcdutl audit search FILE... [--key K] [--prefix P] [--user U] [--since T]");
+        AuditFile[] files = AuditCommands.FilesOf(
+            invocation, "etcdutl audit search FILE... [--key K] [--prefix P] [--user U] [--verb V] [--since T] [--until T]");
         string format = invocation.Format;
         if (format is not ("simple" or "table" or "json"))
             throw new ExitException(ExitCode.BadFeature, $"audit search has the output formats simple, table and json, not {format}");
@@ -40,8 +44,12 @@ internal static class SearchCommand
             Key = BytesOf(invocation, "key"),
             Prefix = BytesOf(invocation, "prefix"),
             User = BytesOf(invocation, "user"),
-            Since = SinceOf(invocation),
+            VerbNames = VerbsOf(invocation),
+            Since = TimeOf(invocation, "since"),
+            Until = TimeOf(invocation, "until"),
         };
+        if (search.Until < search.Since)
+            throw CommandRun.BadArguments("--until is before --since");
         using Evidence evidence = await Evidence.OpenAsync(invocation);
         int limit = invocation.Flags.Unsigned("limit") is > 0 and var most ? (int)most : int.MaxValue;
         ChainVerifier verifier;
@@ -74,7 +82,7 @@ internal static class SearchCommand
             invocation.Terminal.Error.WriteLine(leftOut);
         else if (found.Older > 0)
             invocation.End(CommandOutcome.Incomplete(leftOut));
-        foreach (string gap in GapsIn(found, search.Since))
+        foreach (string gap in GapsIn(found, search.Since, search.Until))
             invocation.End(CommandOutcome.Incomplete(TerminalText.Printable(gap)));
     }
 
@@ -95,7 +103,7 @@ internal static class SearchCommand
     }
 
     /// <summary>The reasons why a call that matches may be missing from the result.</summary>
-    private static IEnumerable<string> GapsIn(SearchResult found, DateTimeOffset? since)
+    private static IEnumerable<string> GapsIn(SearchResult found, DateTimeOffset? since, DateTimeOffset? until)
     {
         Verification verified = found.Verification;
         if (found.Lost > 0)
@@ -123,7 +131,9 @@ internal static class SearchCommand
             yield return $"{file} has no line";
         foreach (AuditLine kept in verified.Absent.Where(kept => !(kept.Time < since)))
             yield return $"chain {kept.Chain} of {kept.Text("member")} is in none of the files, and was not searched";
-        foreach (AuditLine gap in verified.OpenGaps.Concat(verified.Gaps.Where(Verification.IsRestore)).Where(gap => !(gap.Time < since)))
+        // Any other gap is recorded after the entries that it lacks, so an end time does not exclude it.
+        IEnumerable<AuditLine> restores = verified.Gaps.Where(gap => Verification.IsRestore(gap) && !(gap.Time > until));
+        foreach (AuditLine gap in verified.OpenGaps.Concat(restores).Where(gap => !(gap.Time < since)))
             yield return $"{AuditCommands.DescribeGap(gap)}. --since a later time leaves that out";
         foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))
             yield return $"the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
@@ -138,11 +148,25 @@ internal static class SearchCommand
         : invocation.Flags.Text(flag) is { Length: > 0 } text ? KeyText.ToBytes(GoString.Encode(text))
         : throw CommandRun.BadArguments($"--{flag} is empty; leave it out to match all");
 
-    private static DateTimeOffset? SinceOf(Invocation invocation)
+    private static HashSet<string>? VerbsOf(Invocation invocation)
     {
-        if (!invocation.Flags.IsChanged("since"))
+        if (!invocation.Flags.IsChanged("verb"))
             return null;
-        string text = invocation.Flags.Text("since");
+        try
+        {
+            return [.. invocation.Flags.List("verb").DefaultIfEmpty("").SelectMany(Verbs.Named).Select(static verb => verb.Name)];
+        }
+        catch (FormatException unknown)
+        {
+            throw CommandRun.BadArguments($"invalid --verb: {unknown.Message}");
+        }
+    }
+
+    private static DateTimeOffset? TimeOf(Invocation invocation, string flag)
+    {
+        if (!invocation.Flags.IsChanged(flag))
+            return null;
+        string text = invocation.Flags.Text(flag);
         try
         {
             return new LocalTime(invocation.Terminal).Parse(text);
@@ -150,7 +174,7 @@ internal static class SearchCommand
         catch (FormatException problem)
         {
             string cause = text.Length > 0 && text.All(char.IsAsciiDigit) ? $"for Unix seconds write @{text}" : problem.Message;
-            throw CommandRun.BadArguments($"invalid --since \"{text}\": {cause}");
+            throw CommandRun.BadArguments($"invalid --{flag} \"{text}\": {cause}");
         }
     }
 

@@ -110,6 +110,31 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    public void Search_WithAnEndTime_IncludesWhatIsRecordedLateAboutThatTime()
+    {
+        string[] lines =
+        [
+            Line(1, "put", ""),
+            Line(11, "audit.start", ",'lost':1,'members':'a,b'"),
+            Line(12, "delete", ",'stage':'replayed'"),
+            Line(12, "get", ",'object':{'count':'5'}"),
+            Line(20, "audit.lost", ",'lost':10,'members':'a,b,c'"),
+            Line(21, "txn", ",'stage':'replayed'"),
+            Line(22, "get", ",'object':{'count':'50'}"),
+        ];
+
+        SearchResult found = new AuditSearch { Until = new(2027, 1, 1, 0, 10, 30, TimeSpan.Zero) }.Run([Bench.FileOf(lines)], 10);
+
+        Assert.Equal(["put", "delete"], found.Matches.Select(static match => match.Line.Verb));
+        Assert.Equal((1, 5), (found.Lost, found.CountedRejections));
+        Assert.Equal(["a", "b"], found.UnsearchedMembers);
+
+        static string Line(int minute, string verb, string more) =>
+            $"{{'seq':{minute},'time':'2027-01-01T00:{minute:00}:00Z','member':'m','verb':'{verb}'{more},'prev':'{HashOf("")}'}}"
+                .Replace('\'', '"');
+    }
+
+    [Fact]
     [OnlyOn(OsKind.Linux, "Ed25519")]
     public void GoldenLog_WithAnOrderlyStopAfterACrash_HasOneCrash()
     {

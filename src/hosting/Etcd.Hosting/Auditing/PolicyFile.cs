@@ -59,19 +59,14 @@ internal sealed class PolicyFile
 
     private Verb[] VerbsOf(YamlText text)
     {
-        Verb[] verbs =
-        [
-            .. Verbs.All.Where(verb => text.Value switch
-            {
-                "changes" => verb.Kind == VerbKind.Change,
-                "reads" => verb.Kind == VerbKind.Read,
-                [.. var start, '*'] => verb.Name.StartsWith(start, StringComparison.Ordinal),
-                var name => verb.Name == name,
-            }),
-        ];
-        return verbs.Length > 0 ? verbs : throw Mistake(
-            text,
-            $"unknown verb '{text.Value}'; write changes, reads, a pattern such as lease.*, or one of {string.Join(", ", Verbs.All)}");
+        try
+        {
+            return Verbs.Named(text.Value);
+        }
+        catch (FormatException unknown)
+        {
+            throw Mistake(text, unknown.Message);
+        }
     }
 
     private byte[] PrefixOf(YamlText text) => KeyText.ToBytes(text.Value) switch

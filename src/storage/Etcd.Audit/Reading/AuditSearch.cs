@@ -33,6 +33,9 @@ public sealed record AuditSearch
 {
     private static readonly string[] s_folderVerbs = [.. Verbs.All.Where(static verb => verb.HasFolders).Select(static verb => verb.Name)];
 
+    /// <summary>Rejections that have no line of their own are counted for a minute, and then get one line.</summary>
+    private static readonly TimeSpan s_countingDelay = TimeSpan.FromMinutes(2);
+
     public byte[]? Key { get; init; }
 
     public byte[]? Prefix { get; init; }
@@ -40,7 +43,14 @@ public sealed record AuditSearch
     /// <summary>The caller, the name in its certificate, or the user that a request is about, such as a failed login.</summary>
     public byte[]? User { get; init; }
 
+    /// <summary>The verb of the request, or of what it does to a key. So <c>delete</c> also finds a transaction or a lease that deletes.
+    /// </summary>
+    public IReadOnlySet<string>? VerbNames { get; init; }
+
     public DateTimeOffset? Since { get; init; }
+
+    /// <summary>The last moment that is included.</summary>
+    public DateTimeOffset? Until { get; init; }
 
     /// <summary>Gives the keys that open sealed names. It is read only if a line has such names.</summary>
     public Lazy<Keyring> Keys { get; init; } = new(Keyring.None);
@@ -59,7 +69,7 @@ public sealed record AuditSearch
         var newest = new PriorityQueue<SearchMatch, (DateTimeOffset Time, long Sequence)>();
         var names = new NameOpener((envelope, file) => Keys.Value.Open(envelope, file));
         long older = 0, unreadable = 0, lost = 0, counted = 0;
-        HashSet<string> members = [];
+        HashSet<string> members = [], pastEnd = [];
         Dictionary<string, string[]> lastMembers = [];
         finish = verification => new SearchResult(
             WithoutCopies(
@@ -85,16 +95,19 @@ public sealed record AuditSearch
                 line = names.Open(line, place);
             unreadable += line is null ? 1 : 0;
             string[] listed = line is { IsCheckpoint: true } ? line.Text("members").Split(',', StringSplitOptions.RemoveEmptyEntries) : [];
-            if (listed.Length > 0)
+            bool isLate = line is not null && IsPastEnd(line, pastEnd);
+            if (listed.Length > 0 && !(isLate && lastMembers.ContainsKey(line!.Chain)))
                 lastMembers[line!.Chain] = listed;
             if (line is null || line.Time < Since)
+                return;
+            if (line.Text("via") != "peer" && !(line.Time - Until > s_countingDelay))
+                counted += line.Details.Sum(static each => each.Name == "count" && uint.TryParse(each.Value, out uint calls) ? calls : 0);
+            if (isLate)
                 return;
             members.UnionWith(listed);
             // A member that was added a moment ago is in no checkpoint yet.
             if (line.Verb == Verbs.MemberAdd.Name && line.Index != 0)
                 members.UnionWith(line.Details.Where(static each => each.Name == "member").Select(static each => each.Value));
-            if (line.Text("via") != "peer")
-                counted += line.Details.Sum(static each => each.Name == "count" && uint.TryParse(each.Value, out uint calls) ? calls : 0);
             if (line.IsCheckpoint)
                 lost += CountOf(line, "lost") + CountOf(line, "lostAtMost");
             else if (Match(line, place) is { } match)
@@ -103,6 +116,21 @@ public sealed record AuditSearch
                 older++;
         });
         return names is { Failure: { } wrongKey, HasOpenedAny: false } ? throw wrongKey : verifier;
+    }
+
+    /// <summary>Whether a line is about the time after <see cref="Until"/>. A checkpoint reports a loss only afterwards, and a replayed
+    /// line has the time of the restart. So these two belong to the time until their member has recorded a later call.</summary>
+    /// <param name="pastEnd">The members whose last call so far is later.</param>
+    private bool IsPastEnd(AuditLine line, HashSet<string> pastEnd)
+    {
+        if (Until is null)
+            return false;
+        string member = line.Text("member");
+        if (line.Time <= Until)
+            pastEnd.Remove(member);
+        else if (!line.IsCheckpoint && line.Text("stage") != "replayed")
+            pastEnd.Add(member);
+        return pastEnd.Contains(member);
     }
 
     /// <summary>A forged count must not cancel a real one.</summary>
@@ -125,6 +153,12 @@ public sealed record AuditSearch
         if (User is not null && !NamesOf(line).Any(name => KeyText.ToBytes(name).AsSpan().SequenceEqual(Cut(User))))
             return null;
         LineKey[] keys = [.. line.Keys.Where(static key => !key.IsSkipped)];
+        if (VerbNames?.Contains(line.Verb) == false)
+        {
+            keys = [.. keys.Where(key => VerbNames.Contains(VerbOf(key)))];
+            if (keys.Length == 0)
+                return null;
+        }
         if (Key is null && Prefix is null)
             return new SearchMatch(line, place, keys);
         // A range that was applied lists what it deleted. It did nothing to the other keys in it.
@@ -133,6 +167,13 @@ public sealed record AuditSearch
         keys = [.. keys.Where(key => !(listsDeleted && key is { Operation: "delete", End.Length: > 0 }) && IsWanted(key, hasFolders))];
         return keys.Length > 0 ? new SearchMatch(line, place, keys) : null;
     }
+
+    private static string VerbOf(LineKey key) => key.Operation switch
+    {
+        LineKey.Deleted or LineKey.DeletedBetween => Verbs.Delete.Name,
+        "compare" => Verbs.Get.Name,
+        var same => same,
+    };
 
     private static IEnumerable<string> NamesOf(AuditLine line) =>
         [line.Text("user"), line.Text("certificate"),

@@ -178,6 +178,24 @@ public static class Verbs
     /// <summary>A request to the JSON gateway that did not become a call of a method.</summary>
     public static Verb Gateway { get; } = Probe("gateway");
 
+    /// <summary>The verbs that an operator means by a name, a pattern such as <c>lease.*</c>, <c>changes</c> or <c>reads</c>.</summary>
+    /// <exception cref="FormatException">There is none.</exception>
+    public static Verb[] Named(string name)
+    {
+        Verb[] verbs =
+        [
+            .. All.Where(verb => name switch
+            {
+                "changes" => verb.Kind == VerbKind.Change,
+                "reads" => verb.Kind == VerbKind.Read,
+                [.. var start, '*'] => verb.Name.StartsWith(start, StringComparison.Ordinal),
+                _ => verb.Name == name,
+            }),
+        ];
+        return verbs.Length > 0 ? verbs : throw new FormatException(
+            $"unknown verb '{name}'; write changes, reads, a pattern such as lease.*, or one of {string.Join(", ", All)}");
+    }
+
     private static Verb Read(string name, params RequestField[] fields) => Add(new Verb(name, VerbKind.Read, fields));
 
     private static Verb Change(string name, params RequestField[] fields) => Add(new Verb(name, VerbKind.Change, fields));

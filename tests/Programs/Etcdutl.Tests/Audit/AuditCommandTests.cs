@@ -158,6 +158,36 @@ public sealed class AuditCommandTests
     public async Task Search_InTheLogOfOneMember_IsIncomplete(string log, string reason) =>
         Assert.Contains(reason, (await IncompleteAsync(["audit", "search", GoldenLog(log), "--key", "k"])).Error, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("delete v2.expire lease.expire", "--verb=delete", "--until=2026-12-26T14:31:31Z")]
+    [InlineData("lease.expire", "--verb=delete", "--key=l1")]
+    [InlineData("txn", "--verb=put", "--prefix=L/", "--until=2026-12-26T14:31:34.2Z")]
+    [InlineData("user.add user.grant-role auth.enable", "--verb=user.*,auth.enable", "--until=2026-12-26T14:31:34Z")]
+    [InlineData("put delete", "--since=2026-12-26T14:31:26.5Z", "--until=2026-12-26T14:31:28Z")]
+    public async Task Search_ByVerbAndTime_ShowsOnlyThose(string verbs, params string[] flags)
+    {
+        ToolResult found = await Tool.RunAsync(["audit", "search", GoldenLog("audit.log"), "-w", "json", .. flags]);
+        Assert.Equal(verbs.Split(' '), found.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => AuditLine.Parse(Encoding.UTF8.GetBytes(line))!.Verb));
+    }
+
+    [Fact]
+    [OnlyOn(OsKind.Linux, "Ed25519")]
+    public async Task Search_UntilBeforeARestore_WarnsOnlyOfTheGapThatMayBeEarlier()
+    {
+        string warnings = (await IncompleteAsync(["audit", "search", GoldenLog("gaps.log"), "--until=2026-12-27T10:30:00Z"])).Error;
+        Assert.Contains("which a snapshot replaced", warnings, StringComparison.Ordinal);
+        Assert.DoesNotContain("started from a backup", warnings, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("unknown verb 'remove'", "--verb=remove")]
+    [InlineData("unknown verb ''", "--verb=")]
+    [InlineData("invalid --until \"soon\"", "--until=soon")]
+    [InlineData("--until is before --since", "--since=1h ago", "--until=2h ago")]
+    public async Task Search_WithAFilterThatNothingCanMatch_IsRejected(string message, params string[] flags) => Assert.Contains(
+        message, (await Tool.RunAsync(["audit", "search", GoldenLog("audit.log"), .. flags])).Error, StringComparison.Ordinal);
+
     [Fact]
     public async Task Search_InAnEmptyFile_Warns()
     {

@@ -237,6 +237,11 @@ public interface IMember
     /// change.</summary>
     ValueTask<IReadOnlyList<StoredMember>> ChangeMembershipAsync(MembershipRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Why a member that is not connected to a quorum rejects an addition or a removal. Ask this before a read barrier, which
+    /// would only time out and leave the result open.</summary>
+    /// <returns>Null if it is connected to a quorum, or would propose the change.</returns>
+    EtcdError? FindRejectionWithoutQuorum(MembershipRequest request) => null;
+
     /// <summary>Hands leadership to another member and waits until it leads.</summary>
     ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken);
 

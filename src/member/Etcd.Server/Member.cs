@@ -515,6 +515,8 @@ public sealed class Member : IMember, IAsyncDisposable
             ? ValueTask.FromException<IReadOnlyList<StoredMember>>(new EtcdException(EtcdError.RecordDamaged))
             : _membership.ChangeAsync(request, cancellationToken);
 
+    public EtcdError? FindRejectionWithoutQuorum(MembershipRequest request) => _membership.FindRejectionWithoutQuorum(request);
+
     public ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken) =>
         _choice.Calls.MoveAsync(target, cancellationToken);
 

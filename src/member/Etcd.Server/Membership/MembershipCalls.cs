@@ -41,6 +41,22 @@ internal sealed class MembershipCalls(
         return cluster.Current.Members;
     }
 
+    /// <inheritdoc cref="IMember.FindRejectionWithoutQuorum"/>
+    public EtcdError? FindRejectionWithoutQuorum(MembershipRequest request)
+    {
+        if (request.Action is MembershipAction.Update or MembershipAction.Promote || connections.HasQuorum(TimeSpan.Zero))
+            return null;
+        try
+        {
+            Check(request);
+            return null;
+        }
+        catch (EtcdException rejection)
+        {
+            return rejection.Error;
+        }
+    }
+
     /// <summary>A change that the leader decides on by what it sees in its term.</summary>
     /// <exception cref="EtcdException">Rejected; with <see cref="EtcdError.NotLeader"/> if the term is over.</exception>
     public async ValueTask ChangeAsLeaderAsync(MembershipRequest request, LeaderTerm term, OwnChange? own = null)

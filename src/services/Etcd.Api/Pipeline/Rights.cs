@@ -7,6 +7,7 @@ using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Api.Pipeline;
@@ -63,7 +64,7 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
     internal Right ManageCas => WithValidCertificate(AfterCatchingUp(Administrator(Identity.Server.UserName)));
 
     /// <summary>Root, for a call that gives an address a member's rights. Kubeadm adds its nodes with a certificate of its own.</summary>
-    internal Right AdmitPeer => AfterCatchingUp(Administrator(Identity.Server.UserName, "kube-etcd-healthcheck-client"));
+    internal Right AdmitPeer => Administrator(Identity.Server.UserName, "kube-etcd-healthcheck-client");
 
     /// <summary>For routes that hand out certificates or tokens. A connection outlives the certificate of its handshake, as in Go's etcd,
     /// and its holder must not use it to get a new one.</summary>
@@ -118,6 +119,12 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         await member.ReadBarrierAsync(call.CancellationToken);
         return await right(call);
     };
+
+    /// <summary>Checks a right after catching up. A change that is rejected for lack of a quorum gets its reason at once.</summary>
+    internal Right ForMembership(Right right, Func<ServerCall, MembershipRequest> read) => async call =>
+        member.FindRejectionWithoutQuorum(read((ServerCall)call)) is { } rejection
+            ? await right(call) ?? rejection
+            : await AfterCatchingUp(right)(call);
 
     private Right AfterCatchingUp(Right right) => call => member.HasLeader ? AfterBarrier(right)(call) : right(call);
 

@@ -17,9 +17,18 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "MemberAdd", AddAsync) { Right = rights.AdmitPeer, Cost = Costs.Small, Verb = Verbs.MemberAdd },
-        new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberRemove },
-        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.AdmitPeer, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
+        new(Service, "MemberAdd", AddAsync)
+        {
+            Right = rights.ForMembership(rights.AdmitPeer, ReadAddition), Cost = Costs.Small, Verb = Verbs.MemberAdd,
+        },
+        new(Service, "MemberRemove", RemoveAsync)
+        {
+            Right = rights.ForMembership(rights.Root, ReadRemoval), Cost = Costs.Small, Verb = Verbs.MemberRemove,
+        },
+        new(Service, "MemberUpdate", UpdateAsync)
+        {
+            Right = rights.ForMembership(rights.AdmitPeer, ReadUpdate), Cost = Costs.Small, Verb = Verbs.MemberUpdate,
+        },
         new(Service, "MemberList", ListAsync)
         {
             Right = _mayList, Cost = Costs.Small, Verb = Verbs.MemberList, From = Readiness.HasData,
@@ -27,6 +36,21 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
         },
         new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberPromote },
     ];
+
+    private static MembershipRequest ReadAddition(ServerCall call)
+    {
+        MemberAddRequest request = call.Parse(MemberAddRequest.Parser);
+        return new(request.IsLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, request.PeerURLs);
+    }
+
+    private static MembershipRequest ReadRemoval(ServerCall call) =>
+        new(MembershipAction.Remove, call.Parse(MemberRemoveRequest.Parser).ID, []);
+
+    private static MembershipRequest ReadUpdate(ServerCall call)
+    {
+        MemberUpdateRequest request = call.Parse(MemberUpdateRequest.Parser);
+        return new(MembershipAction.Update, request.ID, request.PeerURLs);
+    }
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
@@ -46,10 +70,8 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
 
     private async ValueTask<GrpcStatus> AddAsync(ServerCall call)
     {
-        MemberAddRequest request = call.Parse(MemberAddRequest.Parser);
         HashSet<ulong> before = [.. member.Cluster.Current.Members.Select(static m => m.Id)];
-        MembershipAction action = request.IsLearner ? MembershipAction.AddLearner : MembershipAction.Add;
-        IReadOnlyList<StoredMember> members = await ChangeAsync(call, new MembershipRequest(action, 0, request.PeerURLs));
+        IReadOnlyList<StoredMember> members = await ChangeAsync(call, ReadAddition(call));
         var response = new MemberAddResponse { Header = headers.Create(0) };
         response.Members.AddRange(members.Select(StoredMember.ToMessage));
         response.Member = response.Members.FirstOrDefault(m => !before.Contains(m.ID));
@@ -59,20 +81,16 @@ internal sealed class ClusterService(IMember member, Rights rights, ResponseHead
 
     private async ValueTask<GrpcStatus> RemoveAsync(ServerCall call)
     {
-        MemberRemoveRequest request = call.Parse(MemberRemoveRequest.Parser);
         var response = new MemberRemoveResponse { Header = headers.Create(0) };
-        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Remove, request.ID, [])))
-            .Select(StoredMember.ToMessage));
+        response.Members.AddRange((await ChangeAsync(call, ReadRemoval(call))).Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }
 
     private async ValueTask<GrpcStatus> UpdateAsync(ServerCall call)
     {
-        MemberUpdateRequest request = call.Parse(MemberUpdateRequest.Parser);
         var response = new MemberUpdateResponse { Header = headers.Create(0) };
-        response.Members.AddRange((await ChangeAsync(call, new MembershipRequest(MembershipAction.Update, request.ID, request.PeerURLs)))
-            .Select(StoredMember.ToMessage));
+        response.Members.AddRange((await ChangeAsync(call, ReadUpdate(call))).Select(StoredMember.ToMessage));
         call.WriteMessage(response);
         return GrpcStatus.Ok;
     }

@@ -55,11 +55,10 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Callers c
     private async Task AddAsync(HttpContext context)
     {
         IReadOnlyList<string> urls = await ReadPeerUrlsAsync(context.Request);
-        await callers.ConfirmAsync(context, V2Right.Membership);
         IReadOnlyList<StoredMember> members;
         try
         {
-            members = await member.ChangeMembershipAsync(new MembershipRequest(MembershipAction.Add, 0, urls), context.RequestAborted);
+            members = await ProposeAsync(context, new MembershipRequest(MembershipAction.Add, 0, urls));
         }
         catch (EtcdException refused) when (refused.Error == EtcdError.MemberExists)
         {
@@ -78,10 +77,9 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Callers c
             throw NoSuchMember(idText);
         bool isRemoval = context.Request.Method == "DELETE";
         IReadOnlyList<string> urls = isRemoval ? [] : await ReadPeerUrlsAsync(context.Request);
-        await callers.ConfirmAsync(context, V2Right.Membership);
         try
         {
-            await member.ChangeMembershipAsync(new MembershipRequest(isRemoval ? MembershipAction.Remove : MembershipAction.Update, id, urls), context.RequestAborted);
+            await ProposeAsync(context, new MembershipRequest(isRemoval ? MembershipAction.Remove : MembershipAction.Update, id, urls));
         }
         catch (EtcdException refused) when (refused.Error == EtcdError.MemberNotFound)
         {
@@ -94,6 +92,14 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Callers c
             throw new V2HttpException(StatusCodes.Status409Conflict, MembershipError.PeerUrlExists.Message());
         }
         context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private async ValueTask<IReadOnlyList<StoredMember>> ProposeAsync(HttpContext context, MembershipRequest request)
+    {
+        if (member.FindRejectionWithoutQuorum(request) is { } rejection)
+            throw new EtcdException(rejection);
+        await callers.ConfirmAsync(context, V2Right.Membership);
+        return await member.ChangeMembershipAsync(request, context.RequestAborted);
     }
 
     private async ValueTask<IReadOnlyList<string>> ReadPeerUrlsAsync(HttpRequest request)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Doctor.Facts;
 using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -139,7 +140,30 @@ internal static class EndpointCommands
             invocation.End(CommandOutcome.Failed());
         }
         // Only the table has a row for a member that did not answer. Scripts rely on the lines of the other formats.
-        invocation.Printer.Status(invocation.Printer is TablePrinter ? reports : [.. reports.Where(static report => report.Error.Length == 0)]);
+        invocation.Printer.Status(invocation.Printer is TablePrinter
+            ? await Task.WhenAll(reports.Select(report => AddReleaseAsync(invocation, client, report)))
+            : [.. reports.Where(static report => report.Error.Length == 0)]);
+    }
+
+    /// <summary>The response of the status call is Go's, so the release comes from the member's metrics.</summary>
+    private static async Task<EndpointStatus> AddReleaseAsync(Invocation invocation, EtcdClient client, EndpointStatus report)
+    {
+        if (report.Error.Length > 0)
+            return report;
+        ClientSettings settings = ClientSettings.WithoutCredentials(invocation);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
+        limit.CancelAfter(settings.CommandTimeout ?? TimeSpan.FromSeconds(5));
+        try
+        {
+            MetricSamples page =
+                await ServerMetric.ReadPageAsync(report.Endpoint, settings.Tls.Load(), invocation.Terminal, client, limit.Token);
+            return report with { Release = Release.In(page)?.Name ?? "" };
+        }
+        catch (Exception silent) when (silent is ExitException or OperationCanceledException)
+        {
+            invocation.Interrupted.ThrowIfCancellationRequested();
+            return report;
+        }
     }
 
     private static async Task<EndpointStatus> StatusOfAsync(EtcdClient client, string endpoint, CancellationToken cancellationToken)

@@ -11,7 +11,12 @@ internal sealed class TablePrinter(ByteWriter output) : Printer(output, "table")
 
     public override void Health(IReadOnlyList<EndpointHealth> endpoints) => Out.Write(TextTable.Render(Tables.HealthHeader, Tables.Health(endpoints)));
 
-    public override void Status(IReadOnlyList<EndpointStatus> endpoints) => Out.Write(TextTable.Render(Tables.StatusHeader, Tables.Status(endpoints)));
+    /// <remarks>The release comes last, so that Go's columns keep their places. Members of Go's etcd get Go's table.</remarks>
+    public override void Status(IReadOnlyList<EndpointStatus> endpoints) => Out.Write(endpoints.All(static one => one.Release.Length == 0)
+        ? TextTable.Render(Tables.StatusHeader, Tables.Status(endpoints))
+        : TextTable.Render(
+            [.. Tables.StatusHeader, "release"],
+            [.. Tables.Status(endpoints).Zip(endpoints, static string[] (row, one) => [.. row, TerminalText.Printable(one.Release)])]));
 
     public override void HashKv(IReadOnlyList<EndpointHashKv> endpoints) => Out.Write(TextTable.Render(Tables.HashKvHeader, Tables.HashKvs(endpoints)));
 

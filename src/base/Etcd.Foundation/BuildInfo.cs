@@ -9,6 +9,9 @@ public static class BuildInfo
     private static readonly string[] s_parts =
         Assembly.GetEntryAssembly()?.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(static item => item.Key == "Build")?.Value?.Split(';') ?? [];
 
+    /// <summary>Such as <c>3.7.1+sharp.8</c>; null if unknown.</summary>
+    public static string? Release => s_parts is [{ Length: > 0 } release, _, _] ? release : null;
+
     /// <summary>The commit, with "-dirty" if files had been changed; null if unknown.</summary>
     public static string? Commit => s_parts is [_, { Length: > 0 } commit, _] ? commit : null;
 

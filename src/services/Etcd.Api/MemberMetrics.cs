@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Foundation;
 using Etcd.Foundation.Metrics;
 using Etcd.Foundation.Remedies;
 using Etcd.Protocol.Rpc;
@@ -143,6 +144,9 @@ public sealed class MemberMetrics : IMemberObserver
     {
         registry.AddGaugeFamily("etcd_server_version", "Set to 1 for this server's version.", "server_version").With(MemberOptions.ServerVersion).Set(1);
         registry.AddGaugeFamily("etcd_server_go_version", "Set to 1 for the runtime that stands in for Go.", "server_go_version").With("dotnet" + Environment.Version).Set(1);
+        registry.AddSampledInfo(
+            "etcd_server_release_info", "The release that `etcd --version` prints; empty in a build for development.", ["release"],
+            static () => [[BuildInfo.Release ?? ""]]);
         registry.AddSampledInfo(
             "etcd_cluster_version", "Set to 1 for the version that the cluster has agreed on.", ["cluster_version"],
             () => member.Cluster.Current.Version is { } version ? [[$"{version.Major}.{version.Minor}"]] : []);

@@ -25,6 +25,9 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     /// <summary>A part of <see cref="NotChecked"/> is the members' data, so they may differ although there is no finding.</summary>
     public bool LacksComparison { get; init; }
 
+    /// <summary>The names of the members that run each release.</summary>
+    public IReadOnlyList<IGrouping<string, string>> Releases { get; init; } = [];
+
     public bool IsHealthy => Findings.Count == 0 && !LacksComparison;
 
     /// <summary>One sentence about all of it.</summary>
@@ -52,6 +55,11 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         string[] uncompared = [.. DataCheck.NotChecked(facts), .. V2Check.NotChecked(facts)];
         return new Diagnosis(Healthy(facts), [.. findings.Select(finding => Render(finding, facts, mayLackService))])
         {
+            Releases =
+            [
+                .. facts.Answering.Where(static one => one.Release is not null).OrderBy(static one => one.Title, StringComparer.Ordinal)
+                    .GroupBy(static one => one.Release!.Name, static one => one.Title, StringComparer.Ordinal),
+            ],
             LacksComparison = uncompared.Length > 0,
             NotChecked =
                 [.. ReportedCheck.NotChecked(facts), .. uncompared, .. SettingsCheck.NotChecked(facts), .. DiskCheck.NotChecked(facts)],
@@ -87,6 +95,11 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             json.WriteString("cure", finding.Command);
         });
         json.WriteStrings("notChecked", NotChecked);
+        json.WriteObjects("releases", Releases, members =>
+        {
+            json.WriteString("release", members.Key);
+            json.WriteStrings("members", members);
+        });
     }
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) => finding with

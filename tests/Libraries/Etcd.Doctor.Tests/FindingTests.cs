@@ -149,6 +149,21 @@ public sealed class FindingTests
     }
 
     [Theory]
+    [InlineData(null, "3.7.1+sharp.7.git20270109.0326.78a64f6a1")]
+    [InlineData("3.7.1+sharp.9", "3.7.1+sharp.10")]
+    [InlineData("3.7.1+sharp.8", "3.7.1+sharp.8.git20270109.0326.78a64f6a1")]
+    public void Releases_OneIsOlder_SaysThatTheUpgradeIsNotFinished(string? older, string newer)
+    {
+        Diagnosis diagnosis = WithReleases(newer, older, newer);
+        older ??= "sharp.7 or earlier";
+        Assert.Equal($"member m2 runs {older}, others {newer}: the upgrade is not finished", Assert.Single(diagnosis.Findings).Message);
+        Assert.Equal([$"{newer} m1,m3", $"{older} m2"], diagnosis.Releases.Select(static same => $"{same.Key} {string.Join(',', same)}"));
+    }
+
+    [Fact]
+    public void Releases_EqualOrUnknown_AreHealthy() => Assert.Empty(WithReleases("3.7.1+sharp.8", "", "3.7.1+sharp.8").Findings);
+
+    [Theory]
     [InlineData(90, "the clock of member m2 is 90 s fast")]
     [InlineData(-90, "the clock of member m2 is 89 s slow")]
     public void Clocks_OneIsWrong_SaysHowMuch(int seconds, string what) =>
@@ -280,5 +295,16 @@ public sealed class FindingTests
         Assert.Equal(Clusters.Now, history.Date(ill, Clusters.Now.AddMinutes(5)).Findings[0].Since);
         history.Date(Diagnosis.Of(Clusters.Healthy, ["etcdctl"]), Clusters.Now.AddMinutes(6));
         Assert.Equal(Clusters.Now.AddMinutes(7), history.Date(ill, Clusters.Now.AddMinutes(7)).Findings[0].Since);
+    }
+
+    /// <param name="releases">Of each member; null for one that lacks the metric.</param>
+    private static Diagnosis WithReleases(params string?[] releases)
+    {
+        IEnumerable<MemberFacts> members = Clusters.Healthy.Members.Zip(releases, static (member, release) => member with
+        {
+            Metrics = MetricSamples.Parse(
+                "etcd_disk_backend_near_quota 0\n" + (release is null ? "" : $"etcd_server_release_info{{release=\"{release}\"}} 1\n")),
+        });
+        return Diagnosis.Of(Clusters.Healthy with { Members = [.. members] }, ["etcdctl"]);
     }
 }

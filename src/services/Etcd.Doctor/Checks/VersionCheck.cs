@@ -4,20 +4,25 @@ using Etcd.Foundation.Remedies;
 
 namespace Etcd.Doctor.Checks;
 
-/// <summary>Whether all members run the same version.</summary>
+/// <summary>Whether all members run the same version of etcd, and the same release of this server.</summary>
 internal static class VersionCheck
 {
     public static IEnumerable<Finding> Of(ClusterFacts facts, Commands commands)
     {
         _ = commands;
-        MemberFacts[] known = [.. facts.Answering.Where(static member => NumberOf(member) is not null)];
         // A member whose data differs may not start again, so no upgrade is advised then.
-        if (known.Length == 0 || DataCheck.Differ(facts))
+        if (DataCheck.Differ(facts))
             yield break;
-        Version newest = known.Max(NumberOf)!;
-        foreach (MemberFacts member in known.Where(member => NumberOf(member) < newest))
+        Version? newestVersion = facts.Answering.Max(NumberOf);
+        Release? newestRelease = facts.Answering.Select(static member => member.Release).Max(Release.ByAge!);
+        foreach (MemberFacts member in facts.Answering)
         {
-            yield return new Finding("versions", Severity.Warning, $"member {member.Title} runs etcd {member.Version}, others {newest}: the upgrade is not finished")
+            string? difference = NumberOf(member) is { } own && own < newestVersion ? $"etcd {member.Version}, others {newestVersion}"
+                : member.Release is { } release && release != newestRelease ? $"{release.Name}, others {newestRelease!.Name}"
+                : null;
+            if (difference is null)
+                continue;
+            yield return new Finding("versions", Severity.Warning, $"member {member.Title} runs {difference}: the upgrade is not finished")
             {
                 Member = member.Title,
                 Fix = facts.Voters.Count() > 2 ? $"an upgrade restarts the member, so take {Commands.InTurn}" : "",

@@ -126,8 +126,11 @@ public sealed record MemberFacts
 
     internal bool CannotRenew => Metrics.Sum(RenewalFailing) > 0;
 
-    /// <summary>Whether it runs this etcd and not Go's, which lacks that metric.</summary>
-    public bool IsOurs => Metrics.All("etcd_disk_backend_near_quota").Count > 0;
+    /// <summary>Whether it runs this etcd and not Go's.</summary>
+    public bool IsOurs => Metrics.IsOfThisServer;
+
+    /// <inheritdoc cref="Release.In"/>
+    public Release? Release => Release.In(Metrics);
 
     /// <summary>It runs health checks of its own, as Go's etcd does not.</summary>
     public bool ReportsHealth => Metrics.All("etcd_health_check").Count > 0;

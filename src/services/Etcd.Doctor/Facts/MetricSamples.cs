@@ -18,6 +18,9 @@ public sealed class MetricSamples
 
     public bool IsEmpty => _families.Count == 0;
 
+    /// <summary>Go's etcd lacks this metric, and every release of this server has it.</summary>
+    internal bool IsOfThisServer => _families.ContainsKey("etcd_disk_backend_near_quota");
+
     /// <summary>Reads UTF-8.</summary>
     public static MetricSamples Parse(ReadOnlySpan<byte> text)
     {

@@ -17,6 +17,37 @@ public sealed partial class MonitoringTests : IDisposable
     public void Rules_OwnExamples_Fire() =>
         Assert.Contains("SUCCESS", RealTool.Run(RealTool.Require("promtool", "prometheus"), ["test", "rules", Path.ChangeExtension(s_rules, "test.yml")]).Succeeded().Output, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("etcd_archive_newest_recoverable_timestamp_seconds{job=\"etcd\"}")]
+    [InlineData("kube_cronjob_status_last_successful_time{cronjob=\"etcd-backup\"}")]
+    public void Dashboard_AgeOfTheLastBackup_ComesFromTheArchiveOrTheCronJob(string series)
+    {
+        using var dashboard = JsonDocument.Parse(File.ReadAllText(Path.Combine(Packages.Sources, "monitoring", "grafana.json")));
+        string query = dashboard.RootElement.GetProperty("panels").EnumerateArray()
+            .Single(static panel => panel.GetProperty("title").ValueEquals("Age of the last backup"))
+            .GetProperty("targets")[0].GetProperty("expr").GetString()!.Replace("$job", "etcd", StringComparison.Ordinal);
+        File.WriteAllText(_servers.File("test.yml"), $$"""
+            tests:
+              - interval: 1m
+                input_series:
+                  - {series: '{{series}}', values: 45 45}
+                  - {series: 'etcd_archive_newest_recoverable_timestamp_seconds{job="etcd",instance="new"}', values: 0 0}
+                promql_expr_test: [{expr: '{{query}}', eval_time: 1m, exp_samples: [{labels: '{}', value: 15}]}]
+            """);
+
+        RealTool.Run(RealTool.Require("promtool", "prometheus"), ["test", "rules", _servers.File("test.yml")]).Succeeded();
+    }
+
+    [Fact]
+    public void Manual_ExampleForPrometheus_IsValid()
+    {
+        string page = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "deploy/install.md"));
+        File.WriteAllText(_servers.File("prometheus.yml"), page.Split("## Monitoring")[1].Split("```yaml\n")[1].Split("```")[0]);
+        string[] check = ["check", "config", "--syntax-only", _servers.File("prometheus.yml")];
+
+        RealTool.Run(RealTool.Require("promtool", "prometheus"), check).Succeeded();
+    }
+
     [Fact]
     public void Rules_EachAlert_IsInTheRunbook()
     {

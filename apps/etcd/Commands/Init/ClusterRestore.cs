@@ -188,14 +188,15 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             Files = setup.Files.Where(each => Applies(each.Key)).ToDictionary(),
         };
 
-        static bool IsShared(string name) =>
-            SharedSettings.Flags.Contains(name) || name.StartsWith(SharedSettings.ManualPrefix, StringComparison.Ordinal);
+        static bool IsShared(string name) => SharedSettings.Flags.Contains(name) || name == SharedMetricsUrls.Key
+            || name.StartsWith(SharedSettings.ManualPrefix, StringComparison.Ordinal);
 
         bool Applies(string flag) => flag switch
         {
             SharedSettings.ArchiveUrl or SharedSettings.Key => false,
             SharedSettings.RecoveryKey => !keys.IsEmpty && setup.Authority.Length > 0,
             SharedSettings.SealKeys => !keys.IsEmpty,
+            SharedMetricsUrls.Key => !from.IsCopy, // A copy must not be scraped in the place of its original.
             "client-crl-file" or "peer-crl-file" => !from.MakesCas,
             _ => ArchiveUrl.Length > 0 || !flag.StartsWith("archive-", StringComparison.Ordinal),
         };

@@ -99,6 +99,9 @@ internal static class InitCommand
             cas.CheckMlDsa();
         // The four members that make a cluster of five can join before any of them is promoted.
         shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
+        // With --dir, several members may share a machine, and a port that they were not told of could collide.
+        if (folder.IsPackaged)
+            shared.Flags.TryAdd(SharedMetricsUrls.Key, SharedMetricsUrls.DescribeDefault(folder.Address));
 
         setup.Begin(MemberSetup.Preparing);
         setup.ChangeSettings(merge => merge.Apply(own, shared));

@@ -1,3 +1,4 @@
+using System.Net;
 using Etcd.App.Commands.Service;
 using Etcd.Certificates.Errors;
 using Etcd.Certificates.Files;
@@ -97,6 +98,9 @@ internal sealed class MemberFolder
     public string PeerUrl => $"https://{_member.UrlHost}:{_plan.PeerPort}";
 
     public string ClientUrl => $"https://{_member.UrlHost}:{_plan.ClientPort}";
+
+    /// <summary>The ports for clients and peers, on every address.</summary>
+    public IPEndPoint[] OwnPorts => [new(IPAddress.Any, _plan.ClientPort), new(IPAddress.Any, _plan.PeerPort)];
 
     public string LogFolder => IsPackaged ? PackagedService.LogFolder : Path.Combine(Root, "log");
 

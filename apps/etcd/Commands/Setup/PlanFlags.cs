@@ -21,6 +21,8 @@ internal static class PlanFlags
         List("other-names", "", "further addresses and host names for its server certificate", static (o, v) => o.OtherNames = v),
         Number("client-port", "int", 2379, "port for clients", static (o, v) => o.ClientPort = v),
         Number("peer-port", "int", 2380, "port for the other members", static (o, v) => o.PeerPort = v),
+        Text(SharedMetricsUrls.Flag, "", "serve metrics and health there, without a certificate; new members do so at their own address",
+            static (o, v) => o.Settings[SharedMetricsUrls.Flag] = v),
         Text("dir", "", "put all files and the data below this folder, and leave the service alone", static (o, v) => o.Directory = v),
         Text("data-dir", "", "keep the data there (default /var/lib/etcd/default, or DIR/data)", static (o, v) => o.DataDirectory = v),
         Duration(
@@ -49,7 +51,10 @@ internal static class PlanFlags
         run.RejectEmpty("dir");
         var options = new ServerOptions();
         foreach ((string flag, string value) in plan.Settings)
-            FlagTable.Find(flag)!.Set(options, value);
+        {
+            if (FlagTable.Find(flag)!.Set(options, value) is { } mistake && flag == SharedMetricsUrls.Flag && value.Length > 0)
+                throw new UsageException($"invalid --{flag}: {mistake}");
+        }
         if ((CertificateFlags.CheckLifetime(options) ?? ArchiveFlags.Check(options, [])) is { } problem)
             throw new UsageException(problem);
     }

@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using Etcd.App.Commands.Secret;
 using Etcd.App.Commands.Service;
 using Etcd.Certificates.Files;
@@ -35,6 +36,8 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
             if (value.Length > 0 && !cluster.Files.ContainsKey(flag) && !own.ContainsKey(flag))
                 Offer(flag, value, "the cluster's");
         }
+        if (!own.ContainsKey(SharedMetricsUrls.Flag) && cluster.Flags.TryGetValue(SharedMetricsUrls.Key, out string? metrics))
+            AddMetricsUrls(metrics);
         bool canAudit = SystemCryptography.Current.UsesOpenSsl;
         if (!canAudit)
             run.Note($"warning: this member cannot keep an audit log: {Ed25519Key.Unsupported}");
@@ -66,6 +69,18 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, TpmS
             file.Set(flag, value.Length > 0 ? value : null);
         if (replaced.Length > 0)
             run.Note($"note: {file.Path} gets another {string.Join(", ", replaced)}; the old lines stay as comments");
+    }
+
+    private void AddMetricsUrls(string described)
+    {
+        const string Flag = SharedMetricsUrls.Flag;
+        if (described.Length == 0 || file.Values.ContainsKey(Flag) || file.HasEmpty(Flag))
+            return;
+        string urls = SharedMetricsUrls.Adapt(
+            described, folder.Address, [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), .. folder.OwnPorts],
+            reason => run.Note($"warning: {reason}; to monitor this member there, set {Flag} in {file.Path}"));
+        if (urls.Length > 0)
+            file.Set(Flag, urls);
     }
 
     /// <summary>A service has none of them.</summary>

@@ -41,6 +41,7 @@ internal static class ComparedSettings
             ["auto-promote-learners", options.Member.Autopilot.PromotesLearners ? "true" : "false"],
             ["auto-remove-dead-members-after", GoDuration.Format(options.Member.Autopilot.RemovesDeadAfter)],
             ["ca-dir", Presence(options.CaDir)],
+            [SharedMetricsUrls.Flag, options.ListenMetricsUrls.Count > 0 ? "set" : NotSet],
             ["auth-token", tokens],
             ["enable-v2", options.Api.EnableV2 ? "true" : "false"],
             ["enable-grpc-gateway", options.Api.EnableGateway ? "true" : "false"],

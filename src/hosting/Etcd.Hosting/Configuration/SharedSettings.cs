@@ -59,6 +59,7 @@ internal static class SharedSettings
             if (options.Given.GetValueOrDefault(flag) is { Length: > 0 } value && value != FlagTable.Find(flag)!.Default)
                 shared.Flags[ManualPrefix + flag] = value;
         }
+        shared.Flags[SharedMetricsUrls.Key] = SharedMetricsUrls.Describe(options);
         // An adopted cluster has Go's defaults, which those of `etcd init` must not replace.
         shared.Flags.TryAdd("auto-compaction-retention", "0");
         // Unset, it is closed while only v3 has authentication, and "true" would open it.

@@ -46,6 +46,7 @@ internal static class SettingsCheck
     {
         "quota-backend-bytes" or "max-request-bytes" or "max-txn-ops" or "max-learners" => "give all members the largest of these values",
         "ca-dir" => "run `etcd adopt` for the members that lack it",
+        "listen-metrics-urls" => "give each member a port for metrics at its own address, or monitoring misses it",
         _ => "give all members the same",
     };
 

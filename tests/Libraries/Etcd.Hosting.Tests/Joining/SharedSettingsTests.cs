@@ -1,3 +1,4 @@
+using System.Net;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 
@@ -10,7 +11,7 @@ public sealed class SharedSettingsTests
     private static readonly string[] s_local =
     [
         "config-file", "name", "data-dir", "wal-dir", "snapshot-count", "snapshot-catchup-entries", "initial-election-tick-advance",
-        "listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "listen-metrics-urls", "max-snapshots", "max-wals",
+        "listen-peer-urls", "listen-client-urls", "listen-client-http-urls", "max-snapshots", "max-wals",
         "backend-batch-interval", "backend-batch-limit", "backend-bbolt-freelist-type", "bootstrap-defrag-threshold-megabytes",
         "socket-reuse-port", "socket-reuse-address", "raft-read-timeout", "raft-write-timeout", "memory-limit", "memory-mlock",
         "initial-advertise-peer-urls", "initial-cluster", "initial-cluster-state", "initial-cluster-token", "advertise-client-urls",
@@ -37,5 +38,27 @@ public sealed class SharedSettingsTests
     public void EveryFlag_IsEitherSharedOrLocal() => Assert.Equal(
         FlagTable.All.Select(static flag => flag.Name).Order(StringComparer.Ordinal),
         SharedSettings.Flags.Union(SharedSettings.FileFlags).Concat(SharedSettings.ManualFlags).Concat(s_local)
-            .Order(StringComparer.Ordinal));
+            .Append(SharedMetricsUrls.Flag).Order(StringComparer.Ordinal));
+
+    [Theory]
+    [InlineData("http://10.0.0.1:2381", "10.0.0.2", "http://10.0.0.2:2381", "")]
+    [InlineData("https://10.0.0.1:80", "fd00::2", "https://[fd00::2]:80", "")]
+    [InlineData("http://localhost:2381", "10.0.0.2", "http://127.0.0.1:2381", "")]
+    [InlineData("http://[::]:2381", "b.test", "http://[::]:2381", "")]
+    [InlineData("unix://metrics:0", "10.0.0.2", "", "")]
+    [InlineData("http://127.0.0.1:2381,http://10.9.0.1:2381", "10.0.0.2", "http://127.0.0.1:2381", "is unknown")]
+    [InlineData("http://10.0.0.1:2381", "b.test", "", "is unknown")]
+    [InlineData("http://0.0.0.0:9100", "10.0.0.2", "", "in use")]
+    public void MetricsUrls_OfANewMember_ReachNoFurtherThanTheOldMembers(string old, string address, string expected, string warning)
+    {
+        string[] flags = [$"--listen-metrics-urls={old}", "--advertise-client-urls=https://10.0.0.1:2379"];
+        ServerOptions options = CommandLine.Parse(flags, new Dictionary<string, string>()).Options;
+        string shared = SharedSettings.Read(options).Flags[SharedMetricsUrls.Key];
+        string said = "";
+
+        Assert.Equal(expected, SharedMetricsUrls.Adapt(shared, address, [new(IPAddress.Loopback, 9100)], reason => said += reason));
+
+        Assert.Equal(warning.Length == 0, said.Length == 0);
+        Assert.Contains(warning, said, StringComparison.Ordinal);
+    }
 }

@@ -21,7 +21,7 @@ install() { inside sh -c 'cd /debs && apt-get install -y --allow-downgrades --re
 
 clean_machine() {
   say "A machine without etcd"; boot clean
-  check 'installs' 'Setting up etcd' install ./etcd.deb
+  check 'installs, and says that it needs a restart for new settings' 'use .systemctl restart etcd' install ./etcd.deb
   check 'serves' '^active' inside systemctl is-active etcd
   check 'writes' OK inside etcdctl put hello world
   inside sh -c 'echo ETCD_LOG_LEVEL=warn >>/etc/default/etcd'

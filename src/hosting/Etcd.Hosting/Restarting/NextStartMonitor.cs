@@ -77,7 +77,8 @@ internal sealed class NextStartMonitor(PresentStart present)
                 : NextBoot.PathsOf(next, Environment.GetEnvironmentVariable).Select(Path.GetFullPath);
             findings.AddRange(new NextBoot(unit, paths, isRunning: true, isMember: true).Judge());
         }
-        return findings.Select(static finding => finding.Problem).Concat(doubt is null ? [] : [doubt]);
+        return findings.Select(static finding => finding.Problem)
+            .Concat(new[] { _unit?.FindMissedStart(present), doubt }.OfType<HealthProblem>());
     }
 
     /// <summary>The archive in use has health checks of its own, and a restart makes it no worse. Root's trial counts for more than this

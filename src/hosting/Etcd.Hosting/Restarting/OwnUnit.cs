@@ -90,6 +90,25 @@ internal sealed class OwnUnit
         return files;
     }
 
+    /// <summary>The package starts a lone member. A guide then writes a cluster's settings and starts the service, which does nothing.
+    /// </summary>
+    /// <returns>Null unless this is such a member, and the unit now describes another.</returns>
+    public HealthProblem? FindMissedStart(PresentStart present)
+    {
+        IReadOnlyList<string> own = present.Options.Member.PeerUrls;
+        if (present.HasPeers || !own.SequenceEqual(new ServerOptions().Member.PeerUrls) || TryRead() is not { } launch
+            || CommandLine.Parse(launch.Arguments, launch.Variables) is not { Failure: null } next
+            || next.Options.Member.PeerUrls.SequenceEqual(own))
+        {
+            return null;
+        }
+        return new(Severity.Warning, "still runs alone on localhost, and needs a restart to use its new settings")
+        {
+            Fix = $"`{SystemdService.Command("start", _name)}` does nothing while it runs; "
+                + $"run as root: {CheckCommand} && {SystemdService.Command("restart", _name)}",
+        };
+    }
+
     /// <summary>This process reaches Vault and its bucket with the variables that it has, so it cannot try others.</summary>
     private static string[]? ServiceVariablesOf(ServerLaunch? launch) => launch is null ? null :
         [.. launch.Variables.Where(static each => ServiceVariables.Has(each.Key))

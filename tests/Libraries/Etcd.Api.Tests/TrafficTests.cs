@@ -39,7 +39,11 @@ public sealed class TrafficTests
     [Theory]
     [InlineData("/registry/pods/default/web", 2, "/registry/pods/")]
     [InlineData("app/config/x", 1, "app/")]
-    [InlineData("/app/config", 2, "/app/config")]
+    [InlineData("/app/config", 2, "/app/")]
+    [InlineData("app/config", 2, "app/")]
+    [InlineData("/app/config", 3, "/app/config")]
+    [InlineData("/config", 1, "/config")]
+    [InlineData("/config", 2, "/config")]
     [InlineData("", 2, "")]
     public void Prefix_OfAKey_EndsAfterSoManyParts(string key, int depth, string prefix) =>
         Assert.Equal(prefix, Encoding.UTF8.GetString(TrafficSample.PrefixOf(Encoding.UTF8.GetBytes(key), depth)));

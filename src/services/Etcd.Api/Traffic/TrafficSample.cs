@@ -55,10 +55,13 @@ internal sealed class TrafficSample(int prefixDepth, bool byBytes)
         }
     }
 
-    /// <summary>Up to the slash after so many parts, or the whole key if it has no more parts.</summary>
+    /// <summary>Up to the slash after so many parts. A key that ends there counts for its parent, or flat keys would each get a row.
+    /// A shorter key counts for itself.</summary>
     internal static ReadOnlySpan<byte> PrefixOf(ReadOnlySpan<byte> key, int depth)
     {
         key = key[..Math.Min(key.Length, HeavyHitters.LongestName)];
-        return KeyPrefix.LengthOf(key, depth) is > 0 and var length ? key[..length] : key;
+        return KeyPrefix.LengthOf(key, depth) is > 0 and var length ? key[..length]
+            : KeyPrefix.LengthOf(key, depth - 1) is > 0 and var parent ? key[..parent]
+            : key;
     }
 }

@@ -31,7 +31,7 @@ internal static class DepotCommands
     private static Command Depot(string use, string summary, Action<Invocation, CaDepot> work, bool printsFile = false) => new Command
     {
         Use = use,
-        Short = summary,
+        Short = $"{summary} (etcd-ca)",
         PrintsFile = printsFile,
         Run = invocation =>
         {

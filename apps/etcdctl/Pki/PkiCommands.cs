@@ -20,9 +20,12 @@ internal static class PkiCommands
         Long = """
             Makes, checks and replaces the certificates of a cluster.
 
-            up, check, rotate, retire and list look after a whole cluster. init, new-cert, sign, chain, export and
-            status are a small CA in a folder, in the ways of etcd-ca. For single certificates with every option
-            there is cfssl, which reads and writes the same files.
+            To begin, run `etcd init` for a new cluster or `etcd adopt` for a running one, whose members then issue
+            their certificates themselves. Use up if you must distribute all files yourself. check, rotate, retire
+            and list look after a whole cluster.
+
+            The commands marked "etcd-ca" are only for guides and scripts that use that tool. For single certificates
+            with every option there is cfssl, which reads and writes the same files.
             """,
         Group = CommandGroup.Utility,
     }.Add(UpCommand.Create(), CheckCommand.Create(), RotateCommand.Create(), RetireCommand.Create(), ListCommand.Create())

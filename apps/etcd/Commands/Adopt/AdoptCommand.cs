@@ -99,6 +99,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         }
         var endpoints = new OperatorEndpoints(layout.ClientFolder);
         WriteFolder(layout, authority, old, cluster, endpoints);
+        member.LinkClientFile(endpoints.SettingsFile);
         string next = member.Add(settings, layout.Root);
         member.Report(run, isChanged: true, isManaged: !member.IsPod, next);
         output.WriteLine($"\n{next}\nAct as root in this shell:\n  {ShellLine.Of($". {endpoints.SettingsFile}")}");

@@ -66,6 +66,24 @@ internal sealed class ExistingMember
     /// <summary>The kubelet restarts a pod as soon as its manifest changes, so that is left to the operator.</summary>
     public bool IsPod => _file is null && _launch.Unit is null;
 
+    /// <summary>Where the manual expects root's <c>etcdctl.env</c>; null unless the member is the machine's <c>etcd.service</c>.</summary>
+    private string? UsualClientFile => DropIn == $"{PackagedService.DropIns}/adopted.conf" ? $"{PackagedService.Folder}/etcdctl.env" : null;
+
+    /// <summary>Lets root find the file in the same place as on a member of <c>etcd init</c>, unless another file is there.</summary>
+    public void LinkClientFile(string target)
+    {
+        if (UsualClientFile is not { } link || Path.Exists(link))
+            return;
+        Directory.CreateDirectory(PackagedService.Folder);
+        File.CreateSymbolicLink(link, target);
+    }
+
+    public void UnlinkClientFile(string folder)
+    {
+        if (UsualClientFile is { } link && Path.GetDirectoryName(new FileInfo(link).LinkTarget) == folder)
+            File.Delete(link);
+    }
+
     /// <summary>As the member resolves it.</summary>
     public string PathOf(string path) => _launch.PathOf(path);
 

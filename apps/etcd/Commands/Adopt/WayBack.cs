@@ -45,6 +45,7 @@ internal static class WayBack
             return;
         }
         string next = member.Remove(options.SealsKeys is null ? s_settings : [.. s_settings, SharedSettings.SealKeys]);
+        member.UnlinkClientFile(options.ManagedDir);
         output.WriteLine($"{next}\n{options.ManagedDir} stays, with the CA's key and root's key. "
             + "After the restart, delete that folder, except for any file that the member's TLS flags still name.");
         bool isLeftToOperator = member.IsOnCommandLine(MemberSettings.ManagedDirectory);

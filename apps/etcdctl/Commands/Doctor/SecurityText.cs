@@ -23,6 +23,8 @@ internal sealed class SecurityText
             foreach (Observation seen in item.Observations)
                 text.Add(seen, seen.Outcome == item.Outcome ? "" : $" ({SecurityReport.WordFor(seen.Outcome)})", item.Id);
         }
+        if (report.Guide.Length > 0)
+            text._text.Append("\nFor the fixes in the right order, with `etcd adopt` and one restart, follow ").Append(report.Guide);
         text._text.Append('\n').Append(report.Summary).Append('\n');
         if (report.Gaps.Count > 0)
             text.Line("incomplete", "these members were seen only from outside, or not at all");

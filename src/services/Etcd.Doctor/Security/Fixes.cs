@@ -9,7 +9,7 @@ namespace Etcd.Doctor.Security;
 /// <summary>The fixes that several rules share.</summary>
 internal static class Fixes
 {
-    public const string MakeFolder = "mkdir -p /etc/etcd";
+    public const string MakeFolder = "mkdir -p /etc/etcd", HardeningGuide = "docs/secure/harden.md";
 
     private const string ServiceSettings = "/etc/etcd/etcd.conf";
 

@@ -11,6 +11,10 @@ internal sealed record Rule(string Id, string Title, string[] References, Func<I
 /// <summary>A cluster as the rules see it.</summary>
 internal sealed record Inspection(SecurityFacts Facts, Commands Commands)
 {
+    /// <summary>A member on a machine is not managed. A pod gets its settings from a chart or a manifest.</summary>
+    public bool IsHandMade => Facts.Members.Any(static one =>
+        one.Member is { Answers: true, RenewsCertificates: false, IsInContainer: false, Metrics.IsEmpty: false });
+
     /// <summary>Judges each member by its report, or else from outside.</summary>
     /// <param name="fromOutside">Null, as a function or as its result, if nothing can be seen from there.</param>
     public IReadOnlyList<Observation> Each(

@@ -14,6 +14,12 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
         .. AccessRules.All, .. TransportRules.All, .. CertificateRules.All, .. FileRules.All, .. DataRules.All, .. ElsewhereRules.All,
     ];
 
+    /// <summary>The items whose fixes depend on each other in a cluster that is not managed.</summary>
+    private static readonly string[] s_guided = ["authentication", "clients-as-peers", "audit", "encryption", "backup"];
+
+    /// <summary>The page that has the fixes in the right order; empty if none applies.</summary>
+    public string Guide { get; init; } = "";
+
     /// <summary>Of all items.</summary>
     public static IEnumerable<string> Ids => s_rules.Select(static rule => rule.Id);
 
@@ -29,14 +35,18 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
         var commands = new Commands(
             etcdctl, [.. members.Where(static one => one is { Answers: true, IsLearner: false }).Select(static one => one.Endpoint)]);
         var cluster = new Inspection(facts, commands);
-        IEnumerable<SecurityItem> items = s_rules.Select(rule => new SecurityItem(
+        SecurityItem[] items = [.. s_rules.Select(rule => new SecurityItem(
             rule.Id, rule.Title, rule.References,
-            skipped.Contains(rule.Id) ? [Observation.NotChecked("skipped on request")] : rule.Judge(cluster)));
+            skipped.Contains(rule.Id) ? [Observation.NotChecked("skipped on request")] : rule.Judge(cluster)))];
+        bool needsGuide = cluster.IsHandMade && items.Any(static item => item.Outcome == Outcome.Failed && s_guided.Contains(item.Id));
         var asRoot = new Fix("run the check as root", commands.Anywhere("--user=root", "doctor", "--security"));
         return new SecurityReport(
             [.. items.OrderByDescending(static item => item.Outcome)],
             cluster.Each(member =>
-                member.Report is null ? Observation.NotChecked(member.Obstacle, member.NeedsRoot ? asRoot : null) : null));
+                member.Report is null ? Observation.NotChecked(member.Obstacle, member.NeedsRoot ? asRoot : null) : null))
+        {
+            Guide = needsGuide ? Fixes.HardeningGuide : "",
+        };
     }
 
     public int Count(Outcome outcome) => Items.Count(item => item.Outcome == outcome);
@@ -56,6 +66,7 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
         json.WriteNumber("not_checked", Count(Outcome.NotChecked));
         json.WriteNumber("passed", Count(Outcome.Passed));
         json.WriteNumber("warnings", Count(Outcome.Warning));
+        json.WriteString("guide", Guide);
         Write(json, "gaps", Gaps);
         json.WriteObjects("items", Items, item =>
         {

@@ -32,10 +32,10 @@ internal static class AccessRules
             // Go's etcd up to 3.4 does not give root its role, and the user may exist.
             null => $"{addRoot}; {cluster.Commands.Anywhere("user", "grant-role", "root", "root")}; {enable}",
         };
-        return Failed(
-            "every client that can connect may read and change everything",
-            new Fix(
-                "give every client a user first (docs/secure/users.md), because requests without one are rejected afterwards", command));
+        string advice = "give every client a user first (docs/secure/users.md), because requests without one are rejected afterwards";
+        if (cluster.IsHandMade && cluster.Facts.Members.Any(static member => member.Report?.Client is { ClientCertAuth: true }))
+            advice += $". JSON clients with certificates need `etcd adopt` before that ({Fixes.HardeningGuide})";
+        return Failed("every client that can connect may read and change everything", new Fix(advice, command));
     }
 
     private static IReadOnlyList<Observation> ClosesLegacyCalls(Inspection cluster) => cluster.Each(static report =>

@@ -4,7 +4,8 @@ namespace Setup;
 
 /// <summary>Machines on the loopback addresses of one scratch machine, each with its own /etc, /var/lib, /var/log and /run. Small
 /// scripts stand in for systemctl and scp.</summary>
-/// <remarks>In a script, <c>boot N</c> makes the machine 127.0.0.N, and <c>on N</c> runs its standard input there. They share /srv.</remarks>
+/// <remarks>In a script, <c>boot N</c> makes the machine 127.0.0.N, and <c>on N</c> runs its standard input there.
+/// They share /srv.</remarks>
 internal static class ServiceSite
 {
     /// <summary>The variable with the folder of credentials is how a member finds its unit without systemd's control groups.</summary>
@@ -47,7 +48,8 @@ internal static class ServiceSite
           install -d -m 700 -o etcd -g etcd /srv/machine$1/var/lib/etcd
         }
         on() {
-          unshare --mount --propagation unchanged sh -ec 'for each in etc run var/log var/lib; do mount --bind /srv/machine$0/$each /$each; done
+          unshare --mount --propagation unchanged sh -ec '
+            for each in etc run var/log var/lib; do mount --bind /srv/machine$0/$each /$each; done
             cd /run; exec bash -ec "$1"' $1 "$(cat)" </dev/null
         }
         export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s

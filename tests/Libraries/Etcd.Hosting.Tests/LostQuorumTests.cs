@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
@@ -19,7 +20,7 @@ public sealed class LostQuorumTests
         string[] arguments =
         [
             $"--data-dir={folder.Combine("data")}", "--listen-client-urls=http://127.0.0.1:0", "--advertise-client-urls=http://127.0.0.1:1",
-            "--listen-peer-urls=http://127.0.0.1:0", "--unsafe-no-fsync", "--enable-v2", "--election-timeout=5000",
+            "--listen-peer-urls=http://127.0.0.1:0", "--unsafe-no-fsync", "--enable-v2", "--election-timeout=50000",
         ];
         await using EtcdServer server =
             await EtcdServer.StartAsync(CommandLine.Parse(arguments, new Dictionary<string, string>()).Options, Logger.None, Cancellation);
@@ -29,10 +30,11 @@ public sealed class LostQuorumTests
 
         await AssertRejectedAsync(() => client.Cluster.AddAsync(["http://127.0.0.1:2"], isLearner: false, Cancellation));
         await AssertRejectedAsync(() => client.Cluster.RemoveAsync(self, Cancellation));
-        using var http = new HttpClient();
+        // Go's v2 API names no reason. A read barrier would wait for longer than this.
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(40) };
         using var body = new StringContent("""{"peerURLs":["http://127.0.0.1:2"]}""", new MediaTypeHeaderValue("application/json"));
         using HttpResponseMessage v2 = await http.PostAsync(new Uri($"{url}/v2/members"), body, Cancellation);
-        Assert.Contains("not enough started members", await v2.Content.ReadAsStringAsync(Cancellation), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.InternalServerError, v2.StatusCode);
 
         static async Task AssertRejectedAsync(Func<Task> change)
         {

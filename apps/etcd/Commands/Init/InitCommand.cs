@@ -101,7 +101,7 @@ internal static class InitCommand
         shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
         // With --dir, several members may share a machine, and a port that they were not told of could collide.
         if (folder.IsPackaged)
-            shared.Flags.TryAdd(SharedMetricsUrls.Key, SharedMetricsUrls.DescribeDefault(folder.Address));
+            shared.Flags.TryAdd(SharedMetricsUrls.Key, SharedMetricsUrls.Default);
 
         setup.Begin(MemberSetup.Preparing);
         setup.ChangeSettings(merge => merge.Apply(own, shared));

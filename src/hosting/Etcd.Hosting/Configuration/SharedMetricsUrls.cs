@@ -13,19 +13,19 @@ internal static class SharedMetricsUrls
     /// <summary>The name in a cluster's settings, also in archives. Under the flag's name, sharp.7 would copy the value as it is.</summary>
     public const string Key = "by-address:" + Flag;
 
+    /// <summary>Only the member's machine can reach it.</summary>
+    public const string Default = "http://127.0.0.1:2381";
+
     /// <summary>Stands for the address that the member advertises. A listener's host is never a name.</summary>
     private const string OwnHost = "member";
-
-    /// <summary>Only the member's machine can reach it. Members on loopback addresses may share that machine.</summary>
-    public static string DescribeDefault(string address) =>
-        $"http://{(IPAddress.TryParse(address, out IPAddress? own) && IPAddress.IsLoopback(own) ? OwnHost : "127.0.0.1")}:2381";
 
     /// <returns>Empty if the member has no such port.</returns>
     public static string Describe(ServerOptions options)
     {
         IPAddress?[] advertised = [.. options.AdvertiseClientUrls.Concat(options.InitialAdvertisePeerUrls).Select(ListenAddress.AddressOf)];
         return string.Join(',', options.ListenMetricsUrls.Where(static url => !ListenAddress.IsUnix(url)).Select(url =>
-            ListenAddress.AddressOf(url) is { } host && !HostAddresses.IsWildcard(host) && advertised.Contains(host)
+            ListenAddress.AddressOf(url) is { } host && !HostAddresses.IsWildcard(host) && !IPAddress.IsLoopback(host)
+                && advertised.Contains(host)
                 ? $"{url.Scheme}://{OwnHost}:{url.Port}"
                 : EndpointUrls.Print(url)));
     }
@@ -51,9 +51,17 @@ internal static class SharedMetricsUrls
         return string.Join(',', urls.Distinct(StringComparer.Ordinal));
     }
 
-    private static IPAddress? HostFor(Uri url, string address) => url.Host == OwnHost
-        ? address == "localhost" ? IPAddress.Loopback : IPAddress.TryParse(address, out IPAddress? own) ? own : null
-        : ListenAddress.AddressOf(url) is { } host && (IPAddress.IsLoopback(host) || HostAddresses.IsWildcard(host)) ? host : null;
+    private static IPAddress? HostFor(Uri url, string address)
+    {
+        IPAddress? own = address == "localhost" ? IPAddress.Loopback : IPAddress.TryParse(address, out IPAddress? parsed) ? parsed : null;
+        return url.Host == OwnHost ? own : ListenAddress.AddressOf(url) switch
+        {
+            // Members on loopback addresses share a machine, so each takes its own.
+            { } host when IPAddress.IsLoopback(host) => own is not null && IPAddress.IsLoopback(own) ? own : host,
+            { } host when HostAddresses.IsWildcard(host) => host,
+            _ => null,
+        };
+    }
 
     private static bool Overlap(IPAddress one, IPAddress other) =>
         one.Equals(other) || HostAddresses.IsWildcard(one) || HostAddresses.IsWildcard(other);

@@ -44,6 +44,7 @@ public sealed class SharedSettingsTests
     [InlineData("http://10.0.0.1:2381", "10.0.0.2", "http://10.0.0.2:2381", "")]
     [InlineData("https://10.0.0.1:80", "fd00::2", "https://[fd00::2]:80", "")]
     [InlineData("http://localhost:2381", "10.0.0.2", "http://127.0.0.1:2381", "")]
+    [InlineData("http://127.0.0.1:2381", "127.0.0.2", "http://127.0.0.2:2381", "")]
     [InlineData("http://[::]:2381", "b.test", "http://[::]:2381", "")]
     [InlineData("unix://metrics:0", "10.0.0.2", "", "")]
     [InlineData("http://127.0.0.1:2381,http://10.9.0.1:2381", "10.0.0.2", "http://127.0.0.1:2381", "is unknown")]

@@ -34,7 +34,7 @@ public sealed class RestartTests
         {{follow}}
         systemctl start etcd
         until etcdctl doctor >said; grep 'still runs alone on localhost' said; do sleep 0.5; done
-        grep -o 'etcd check && systemctl restart .*' said | sh -e
+        grep -o 'systemctl restart .*' said | sh -e
         etcdctl member list | grep node1; test -z "$(etcdctl doctor | grep 'still runs alone')"
         END
         """);

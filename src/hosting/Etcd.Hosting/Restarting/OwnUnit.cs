@@ -104,8 +104,8 @@ internal sealed class OwnUnit
         }
         return new(Severity.Warning, "still runs alone on localhost, and needs a restart to use its new settings")
         {
-            Fix = $"`{SystemdService.Command("start", _name)}` does nothing while it runs; "
-                + $"run as root: {CheckCommand} && {SystemdService.Command("restart", _name)}",
+            Fix = $"`{SystemdService.Command("start", _name)}` does nothing while it runs. "
+                + $"If you need none of its keys, run as root: {SystemdService.Command("restart", _name)}",
         };
     }
 

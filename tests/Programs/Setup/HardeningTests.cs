@@ -30,6 +30,8 @@ public sealed class HardeningTests
               own="s|,https*://127.0.0.1:2379||; /initial.cluster[ =]/I!s/220.101/220.10$n/g; s/192.168.220.10/127.0.0./g"
               sed "$own; s/name node1/name node$n/" etcd.service >$etc/systemd/system/etcd.service
               sed "$own" etcd.conf >$etc/etcd/etcd.conf
+              # Under systemd, `etcd check` finds these ports itself for its trial, which cannot see a member that runs as another user.
+              echo CHECK_ETCD_RUNNING_PORTS=2379,2380 >>$etc/etcd/etcd.conf
               echo 'systemctl enable etcd; systemctl start etcd' | on $n &
             done
             wait

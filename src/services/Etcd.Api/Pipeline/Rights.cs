@@ -7,7 +7,6 @@ using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
-using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Api.Pipeline;

@@ -57,12 +57,10 @@ public sealed class HardeningTests
             mkdir /etc/app; mv /run/app /etc/app/etcd; mkdir -p /etc/prometheus; mv /run/prometheus /etc/prometheus/etcd
             sed 's|/etc/app|/srv/machine3&|' /etc/app/etcd/etcdctl.env >/srv/new.env; mv /srv/new.env /srv/app.env
             switched=$(wc -l </srv/desk/written); until [ $(wc -l </srv/desk/written) -gt $((switched + 1)) ]; do sleep 0.1; done
-            while sleep 3; do for each in app prometheus; do (. /etc/$each/etcd/etcdctl.env; etcdctl client renew) || true; done; done \
-              >/dev/null 2>&1 &
             set +e
             {{page[4]}}
             verdict=$?; set -e; test $verdict = 0
-            kill $!; cd /etc/prometheus/etcd
+            cd /etc/prometheus/etcd
             curl -sS --cacert ca.pem --cert client.pem --key client-key.pem https://127.0.0.1:2379/metrics | grep ^etcd_archive_lag
             END
             touch end; wait $client

@@ -84,8 +84,8 @@ internal static class CertificateRules
         if (cluster.Facts.Members.All(static one => one.Member.RenewsCertificates))
         {
             return new Fix(
-                "the members reject them only while they have a leader. Give every client the files of etcdctl client add, and then "
-                + "the peers a CA of their own with etcdctl pki rotate");
+                "the members reject them only while they have a leader. Give the peers a CA of their own, which no client notices",
+                cluster.Commands.Anywhere("pki", "rotate", "--peers"));
         }
         string[] names =
         [

@@ -9,6 +9,7 @@ public sealed class ReleaseTests
     {
         using var site = new Machines();
         await site.InitAsync("a", 1, "");
+        await site.UntilAsync(As("a", "doctor"), "healthy");
         // A build for development has none.
         string release = (await site.RunAsync("etcd --version | sed -n 's/^Release: //p'")).Trim();
 

@@ -26,7 +26,7 @@ internal static class DoctorCommand
             Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
             quota, fragmentation, memory, alarms, certificates, leases, watchers, the archive, encryption, the audit
             log, and whether each member could start again. Each finding comes with a command that can be pasted into
-            a shell. The members' releases, and what it could not check, go to standard error. It changes nothing.
+            a shell. What it could not check goes to standard error. It changes nothing.
 
             Exit code 0: healthy; 1: warnings; 2: something does not work; 3: it found nothing, but could not compare
             the members' data, which takes the role root or etcd:monitor. --write-out=json is for programs.
@@ -94,8 +94,6 @@ internal static class DoctorCommand
             invocation.Terminal.Error.WriteLine(TerminalText.Printable($"open to all: {open}; see etcdctl doctor --security"));
         foreach (string gap in invocation.WritesJson ? [] : diagnosis.NotChecked)
             invocation.Terminal.Error.WriteLine(TerminalText.Printable($"not checked: {gap}"));
-        foreach (IGrouping<string, string> members in invocation.WritesJson ? [] : diagnosis.Releases)
-            invocation.Terminal.Error.WriteLine(TerminalText.Printable($"release: {members.Key} on {string.Join(", ", members)}"));
         invocation.End(diagnosis switch
         {
             { IsHealthy: true } => CommandOutcome.Done,
@@ -135,7 +133,11 @@ internal static class DoctorCommand
     private static string ToText(Diagnosis diagnosis)
     {
         if (diagnosis.Findings.Count == 0)
-            return TerminalText.Printable(diagnosis.Headline) + "\n";
+        {
+            // Members with different releases are a finding.
+            string release = diagnosis.Releases is [var only] ? $" (release {only.Key})" : "";
+            return TerminalText.Printable(diagnosis.Headline + release) + "\n";
+        }
         var text = new StringBuilder();
         foreach (Finding finding in diagnosis.Findings)
         {

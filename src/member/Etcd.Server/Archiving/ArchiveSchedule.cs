@@ -15,6 +15,10 @@ internal static class ArchiveSchedule
     /// <summary>After a failed proof. A fault that stays costs one base and one proof in this time.</summary>
     private static readonly TimeSpan s_retryAfterFailure = TimeSpan.FromHours(1);
 
+    /// <summary>A new cluster's first proof is that of an empty database. So a proof is also due once the revision has doubled, but not
+    /// sooner than this after the last.</summary>
+    private static readonly TimeSpan s_pauseWhileGrowing = TimeSpan.FromMinutes(10);
+
     /// <returns>Null if no base leads to the head.</returns>
     public static BaseHeader? LastBase(Timeline? timeline, SegmentHeader head) =>
         timeline?.Bases is [.., var last] && timeline.Name == head.Timeline && last.Anchor.ChainStart == head.ChainStart ? last : null;
@@ -46,7 +50,9 @@ internal static class ArchiveSchedule
         if (timeline.LastProof is not { } proof)
             return true;
         TimeSpan since = Since(proof.AgeMilliseconds, head);
-        return since >= options.ProofInterval || (proof.Failure.Length > 0 && IsAfter(last, proof) && since >= s_retryAfterFailure);
+        return since >= options.ProofInterval || (proof.Failure.Length > 0
+            ? IsAfter(last, proof) && since >= s_retryAfterFailure
+            : head.Mark.Revision / 2 >= proof.Mark.Revision && since >= s_pauseWhileGrowing);
     }
 
     /// <summary>A proof that always began at a base of the same minute would never replay a segment. So it begins one base earlier, if

@@ -145,6 +145,21 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public void Proof_OfTheEmptyDatabase_IsRepeatedOnceTheClusterHasData()
+    {
+        ArchivingCluster cluster = NewCluster(proofSeconds: 86_400);
+        cluster.Idle(20);
+        cluster.Write(10);
+        long written = cluster.Revision;
+        Assert.Equal(1, cluster.Timeline.LastProof!.Mark.Revision);
+        cluster.Idle(700);
+        Assert.Equal((written, ""), (cluster.Timeline.LastProof!.Mark.Revision, cluster.Timeline.LastProof.Failure));
+        cluster.Write(1);
+        cluster.Idle(700);
+        Assert.Equal(written, cluster.Timeline.LastProof!.Mark.Revision);
+    }
+
+    [Fact]
     public void Proof_AfterANewBase_AlsoReplaysTheSegmentsBeforeIt()
     {
         ArchivingCluster cluster = NewCluster(baseSeconds: 20, proofSeconds: 25);

@@ -48,6 +48,8 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         },
     ];
 
+    private bool CanCatchUp => member.AppliedIndex < member.CommittedIndex && member.HasLeader;
+
     private async ValueTask<GrpcStatus> GrantAsync(ServerCall call)
     {
         if (gate.Check(call, kind: null, request: [], RequestCost.LeaseGrant, out List<Claim>? claims) is { } full)
@@ -144,7 +146,7 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
         // As in Go's etcd, the list needs no quorum. Only a member that knows that it lags catches up first.
-        if (member.AppliedIndex < member.CommittedIndex && member.HasLeader)
+        if (CanCatchUp)
             await member.ReadBarrierAsync(call.CancellationToken);
         AuthView view = member.Auth.Current;
         Identity identity = await callers.ResolveAsync(call, view);
@@ -158,12 +160,21 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     }
 
     /// <summary>Authentication on: some user, who must have the right to every key that hangs on the lease.</summary>
-    private async ValueTask RequireLeaseKeysAsync(ServerCall call, long leaseId, bool write)
+    private async ValueTask RequireLeaseKeysAsync(ServerCall call, long leaseId, bool write, bool hasCaughtUp = false)
     {
         if (member.Auth.Current is not { Enabled: true } view)
             return;
         Identity identity = await callers.ResolveAsync(call, view);
-        RequireLeaseKeys(view, identity.UserName.Length > 0 ? identity : throw new EtcdException(EtcdError.UserEmpty), leaseId, write);
+        try
+        {
+            RequireLeaseKeys(view, identity.UserName.Length > 0 ? identity : throw new EtcdException(EtcdError.UserEmpty), leaseId, write);
+        }
+        catch (EtcdException denial) when (denial.Error == EtcdError.PermissionDenied && !hasCaughtUp && CanCatchUp)
+        {
+            // While a snapshot is being installed, the leases and the rights are of two different states.
+            await member.ReadBarrierAsync(call.CancellationToken);
+            await RequireLeaseKeysAsync(call, leaseId, write, hasCaughtUp: true);
+        }
     }
 
     private void RequireLeaseKeys(AuthView view, Identity identity, long leaseId, bool write)

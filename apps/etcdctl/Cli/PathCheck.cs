@@ -11,7 +11,7 @@ internal static class PathCheck
 
     private static readonly string[] s_notPaths =
     [
-        "prefix", "dest-prefix", "match", "path", "swap-with-value", "with-value",
+        "prefix", "key-name", "dest-prefix", "match", "path", "swap-with-value", "with-value",
         "user", "username", "password", "dest-user", "dest-password", "new-user-password", "passphrase",
     ];
 

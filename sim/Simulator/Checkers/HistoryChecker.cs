@@ -34,6 +34,7 @@ internal sealed class HistoryChecker(World world)
                 Limit = (uint)_client.Chance.Magnitude(1, 1000),
                 MaxRevision = _client.Chance.Between(1, world.Log.Last + 1),
                 PrevKv = _client.Chance.Chance(5000),
+                Replay = world.Bucket is not null && _client.Chance.Chance(3000),
             };
             if (Ask(machine, request) is { } responses && Judge(request, responses, machine) is { } wrong)
                 world.Findings.Add("history: wrong", $"{machine.Name}, {request}: {wrong}");

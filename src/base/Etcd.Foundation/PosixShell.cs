@@ -25,7 +25,7 @@ public static class PosixShell
         // line break at its end.
         if (word.Contains('\n'))
             return $"$'{Escape(word, @"'\")}'";
-        if (word.Any(IsInvisible))
+        if (word.Where((letter, i) => IsInvisible(letter) || IsRawByte(word, i)).Any())
             return $"\"$(printf -- '{Escape(word, @"'\%")}')\"";
         return $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
     }
@@ -33,9 +33,17 @@ public static class PosixShell
     private static bool IsInvisible(char letter) => char.GetUnicodeCategory(letter)
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 
+    /// <summary>Our programs carry a byte of an argument that is not UTF-8 as the second half of a surrogate pair, without the first.
+    /// </summary>
+    private static bool IsRawByte(string word, int i) =>
+        word[i] is >= '\udc80' and <= '\udcff' && (i == 0 || !char.IsHighSurrogate(word[i - 1]));
+
     // The quote is escaped too, so that dash finds the same end of the word, and runs nothing of it.
-    private static string Escape(string word, string special) => string.Concat(word.Select(letter =>
-        IsInvisible(letter) || special.Contains(letter, StringComparison.Ordinal)
-            ? string.Concat(Encoding.UTF8.GetBytes([letter]).Select(static one => $"\\{Convert.ToString(one, 8).PadLeft(3, '0')}"))
-            : $"{letter}"));
+    private static string Escape(string word, string special) => string.Concat(word.Select((letter, i) =>
+        IsRawByte(word, i) ? Octal((byte)letter)
+        : IsInvisible(letter) || special.Contains(letter, StringComparison.Ordinal)
+            ? string.Concat(Encoding.UTF8.GetBytes([letter]).Select(Octal))
+        : $"{letter}"));
+
+    private static string Octal(byte value) => $"\\{Convert.ToString(value, 8).PadLeft(3, '0')}";
 }

@@ -33,6 +33,10 @@ public sealed class PosixShellTests
     public void Quote_InvisibleCharacters_StayOnOneLine(string word, string quoted) =>
         Assert.Equal(quoted, PosixShell.Quote(word, isForWindows: false));
 
+    [Fact]
+    public void Quote_AByteThatIsNotUtf8_IsWrittenInOctal() =>
+        Assert.Equal("\"$(printf -- 'id\\377\ud83d\udca5')\"", PosixShell.Quote("id\udcff\ud83d\udca5", isForWindows: false));
+
     [Theory, SystemTest]
     [InlineData("/a\tb")]
     [InlineData("-\u200c1 %s $(id) `id` '\"\\n")]

@@ -25,6 +25,9 @@ internal sealed class Difference(RangePages cluster, KeyRange range)
     /// <summary>Keys of both sides so far. Any thread.</summary>
     public long Compared { get; private set; }
 
+    /// <summary>The keys that the revision which is undone has changed, so far.</summary>
+    public long Undone { get; private set; }
+
     /// <param name="past">All keys of the range, as puts.</param>
     public async IAsyncEnumerable<KeyDifference> FindAsync(
         IAsyncEnumerable<IReadOnlyList<Event>> past, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -49,13 +52,15 @@ internal sealed class Difference(RangePages cluster, KeyRange range)
     {
         await foreach (IReadOnlyList<Event> page in changes)
         {
+            Undone += page.Count;
             await foreach ((Event? change, KeyValue? present) in
                 PairAsync(page, page[0].Kv.Key, RangePages.After(page[^1].Kv.Key), cancellationToken))
             {
                 KeyValue? left = change?.Type == Event.Types.EventType.Put ? change.Kv : null;
                 if (change is not null && !KeyDifference.AreEqual(change.PrevKv, left) && !KeyDifference.AreEqual(change.PrevKv, present))
                 {
-                    bool isOverwritten = !KeyDifference.AreEqual(left, present);
+                    // A later write counts also if it has put the same value.
+                    bool isOverwritten = left?.ModRevision != present?.ModRevision;
                     yield return new KeyDifference(change.Kv.Key, change.PrevKv, present) { IsOverwritten = isOverwritten };
                 }
             }

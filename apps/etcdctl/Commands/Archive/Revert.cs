@@ -47,7 +47,8 @@ internal sealed class Revert(Invocation invocation, EtcdClient client, ProgressL
         }
         catch (Exception problem) when (_isApplied && problem is EtcdClientException or OperationCanceledException)
         {
-            progress.Warn($"stopped after {report.Summary}; run the same command again for the rest");
+            bool isDenied = problem is EtcdClientException failure && failure.Is(EtcdError.PermissionDenied);
+            progress.Warn($"stopped after {report.Summary}{(isDenied ? "" : "; run the same command again for the rest")}");
             throw;
         }
         progress.Hide();
@@ -64,6 +65,8 @@ internal sealed class Revert(Invocation invocation, EtcdClient client, ProgressL
             progress.Print(_regrants ? "A lease can be granted again only if the archive has it."
                 : $"With --{Regrant}, keys whose lease has ended come back, too, for that lease's time to live.");
         }
+        if (report[Outcome.Overwritten] > 0)
+            progress.Print($"To undo the later changes too, use --rev={past.Revision - 1} in place of --{Undo}.");
         if (_isApplied && report[Outcome.LeaseEnded] + report[Outcome.Overwritten] > 0)
             invocation.End(CommandOutcome.Incomplete());
         if (!_isApplied && report[Outcome.Reverted] > 0)
@@ -124,6 +127,13 @@ internal sealed class Revert(Invocation invocation, EtcdClient client, ProgressL
             await writer.AddAsync(each, _interrupted);
         }
         await writer.FlushAsync(_interrupted);
+        // A mistyped key or revision must not look like a success.
+        if (_isUndo && difference.Undone == 0)
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"revision {past.Revision} has changed none of these keys, or has left their values as they were",
+                "`etcdctl history` prints the command for each change");
+        }
     }
 
     /// <summary>Keys that still differ and were not skipped: they have changed after the revision that was compared.</summary>

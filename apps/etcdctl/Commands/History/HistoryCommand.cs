@@ -32,6 +32,7 @@ internal static class HistoryCommand
     [
         Flag.Bool("prefix", value: false, "Show all keys that begin with the argument"),
         Flag.Bool("diff", value: false, "Show how each value has changed"),
+        Flag.Bool("replay", value: false, "Replay the archive also for recent changes, which is slower and leaves no user unknown"),
         Flag.Number("limit", 10, "The most revisions to show"),
         Flag.Number("rev", 0, "Begin at this revision, instead of the present one"),
         Flag.Text("since", "", "Only changes after this time: RFC 3339, \"2026-12-26 14:05\" in the local zone, or \"10m ago\""),
@@ -58,8 +59,8 @@ internal static class HistoryCommand
         catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
         {
             string cause = $"{failure.Endpoint} runs Go's etcd or an earlier release";
-            if (request.SinceMillis != 0 || request.UntilMillis != 0)
-                throw new ExitException(ExitCode.Error, $"{cause}, which knows no times; use --rev instead of --since and --until");
+            if (request.SinceMillis != 0 || request.UntilMillis != 0 || request.Replay)
+                throw new ExitException(ExitCode.Error, $"{cause}, which reads no archive; --since, --until and --replay need one");
             await report.AddAsync(new WatchedHistory(client, request, cause, invocation.Interrupted).ReadAsync());
         }
         report.Finish();
@@ -88,6 +89,7 @@ internal static class HistoryCommand
             UntilMillis = (MomentFlags.ReadTime(invocation, "until")?.ToUnixTimeSeconds() * 1000) + 999 ?? 0,
             KeysOnly = !flags.IsOn("diff"),
             PrevKv = flags.IsOn("diff"),
+            Replay = flags.IsOn("replay"),
         };
         return request.UntilMillis != 0 && request.SinceMillis > request.UntilMillis
             ? throw Invocation.BadArguments("--since is later than --until")

@@ -18,6 +18,7 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
     private readonly List<(RevisionChanges Changes, string? Undo)> _kept = [];
     private readonly List<HistoryGap> _gaps = [];
     private long _revisions, _nextRevision;
+    private bool _hasDoubtfulUser, _endsWithChange;
 
     public async Task AddAsync(IAsyncEnumerable<HistoryResponse> responses)
     {
@@ -43,10 +44,14 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
     public void Finish()
     {
         string earlier = _revisions + _gaps.Count > 0 ? "earlier " : "";
+        if (_hasDoubtfulUser)
+            Print("Where a user is unknown, the requests of several fit. --replay finds out which of them made the change.");
         if (_nextRevision > 0)
             Print($"There may be earlier changes: add --rev={_nextRevision}, or raise --limit.");
         else if (_gaps is not [.., { FirstRevision: 0 }])
             Print($"There is no {earlier}change{(request.SinceMillis != 0 ? " since that time" : "")}.");
+        else if (_endsWithChange)
+            Print($"Nothing else is known up to revision {_gaps[^1].LastRevision}.");
         invocation.Report(json => json
             .Objects("changes", _kept, each => WriteTo(json, each.Changes, each.Undo))
             .Objects("gaps", _gaps, gap => json
@@ -75,6 +80,7 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
     private void Add(HistoryGap gap)
     {
         _gaps.Add(gap);
+        _endsWithChange = false;
         string revisions = gap.FirstRevision == 0 ? $"up to revision {gap.LastRevision}"
             : $"from revision {gap.FirstRevision} to {gap.LastRevision}";
         Print($"The changes {revisions} are unknown: {gap.Reason}.");
@@ -85,7 +91,10 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
     private void Add(RevisionChanges changes)
     {
         _revisions++;
-        bool isInGap = _gaps is [.., var gap] && changes.Revision >= gap.FirstRevision;
+        _endsWithChange = true;
+        _hasDoubtfulUser |= changes is { UnixMillis: not 0, Author: null };
+        // A kept version that has a time is in the archive, with the state before it.
+        bool isInGap = changes.Kept && (changes.UnixMillis == 0 || (_gaps is [.., var gap] && changes.Revision >= gap.FirstRevision));
         string? undo = isInGap ? null : $"{undoCommand}{changes.Revision}";
         if (invocation.WritesJson)
         {
@@ -96,20 +105,20 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
             : (changes.MayBeEarlier ? "before " : "") + _time.PrintSecond(DateTimeOffset.FromUnixTimeMilliseconds(changes.UnixMillis));
         Print($"revision {changes.Revision}  {time}  {Describe(changes.Author)}{(isInGap ? "  (kept by the compaction)" : "")}");
         foreach (Event change in changes.Events.Take(MostPrintedKeys))
-            Print(change);
+            Print(change, changes.Kept);
         if (Math.Max(changes.Events.Count - MostPrintedKeys, 0) + changes.MoreKeys is > 0 and var more)
             Print($"  and {Plural.Of(more, "more key")}");
         if (undo is not null)
             Print($"  undo: {undo}");
     }
 
-    private void Print(Event change)
+    private void Print(Event change, bool isKept)
     {
         string action = ActionOf(change);
         Print($"  {action,-8}{ChangeText.Key(change.Kv.Key)}{(action == "change" ? $" (version {change.Kv.Version})" : "")}");
         if (request.KeysOnly)
             return;
-        if (change.PrevKv is null && action != "create")
+        if (isKept && action != "create")
             Print("      (the earlier value is unknown)");
         foreach (string line in ChangeText.Difference(change.PrevKv, action == "delete" ? null : change.Kv))
             Print($"    {line}");

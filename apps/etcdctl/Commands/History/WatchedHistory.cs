@@ -116,6 +116,7 @@ internal sealed class WatchedHistory(EtcdClient client, HistoryRequest request, 
             .. kept.Kvs.GroupBy(static pair => pair.ModRevision, static (revision, pairs) => new RevisionChanges
             {
                 Revision = revision,
+                Kept = true,
                 Events = { pairs.Select(static pair => new Event { Kv = pair }) },
             }),
         ];

@@ -79,13 +79,16 @@ public sealed class ArchiveHistory
         return await Timeline.ReadAsync(new TimelineReader(_store, name.Number), name.Id, cancellationToken) ?? throw NoTimeline();
     }
 
-    /// <summary>Waits briefly for a revision that has only just been made.</summary>
+    /// <summary>Waits briefly for a revision that has only just been made, and for a member that has only just started.</summary>
     /// <returns>The newest segment that is known then.</returns>
     internal async Task<SegmentHeader> WaitForAsync(long revision, CancellationToken cancellationToken)
     {
+        long began = _clock.GetTimestamp();
+        while (_archiver.Head is null && _clock.GetElapsedTime(began) < s_archivingLimit)
+            await Task.Delay(s_pollInterval, _clock, cancellationToken);
         SegmentHeader head = Head;
         var reader = new TimelineReader(_store, head.Timeline.Number);
-        for (long began = _clock.GetTimestamp(); head.Mark.Revision < revision && _clock.GetElapsedTime(began) < s_archivingLimit;)
+        while (head.Mark.Revision < revision && _clock.GetElapsedTime(began) < s_archivingLimit)
         {
             if (await reader.FindHeaderAsync(head.Sequence + 1, head.Timeline.Id, cancellationToken) is { } next)
                 head = next.Header;

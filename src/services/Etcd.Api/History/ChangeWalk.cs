@@ -27,9 +27,12 @@ internal sealed class ChangeWalk(HistoryCall caller, IMember member, ChangeQuery
 
     private bool IsDone => _left == 0 || _next < query.Oldest;
 
-    public async Task RunAsync()
+    /// <param name="replaysAll">The store serves only the gaps of the archive.</param>
+    public async Task RunAsync(bool replaysAll)
     {
-        await SendStoredAsync(query);
+        // Without an archive, the gap must come before a kept version.
+        if (!replaysAll)
+            await SendStoredAsync(query with { ListsKeptVersion = member.History is not null });
         while (!IsDone)
         {
             caller.Call.Memory.Release();

@@ -30,8 +30,10 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
         Route("Read", ReadAsync, MethodKind.ServerStreaming),
     ];
 
-    private ArchiveHistory Archive =>
-        member.History ?? throw Rejected(StatusCode.FailedPrecondition, "this member has no archive, because it lacks --archive-url");
+    private ArchiveHistory Archive => member.History ?? throw NoArchive();
+
+    private static EtcdException NoArchive() =>
+        Rejected(StatusCode.FailedPrecondition, "this member has no archive, because it lacks --archive-url");
 
     private static EtcdException Rejected(StatusCode code, string cause) => new(new EtcdError(code, $"etcdserver: {cause}"));
 
@@ -71,6 +73,8 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
             throw Rejected(StatusCode.InvalidArgument, $"one call lists at most {MostRevisions} revisions; continue with max_revision");
         if (request.MaxRevision > revision)
             throw new EtcdException(EtcdError.FutureRevision);
+        if (request.Replay && member.History is null)
+            throw NoArchive();
         var query = new ChangeQuery(request.Key, request.RangeEnd)
         {
             Newest = request.MaxRevision > 0 ? request.MaxRevision : revision,
@@ -80,11 +84,14 @@ internal sealed class HistoryService(IMember member, Rights rights, Callers call
         };
         if (request.SinceMillis != 0 && (await FindMarksAsync(request.SinceMillis, caller)).Before is { } earlier)
             query = query with { Oldest = earlier.Revision + 1 };
-        // Before the archive's first mark, the times of all revisions are unknown.
         if (request.UntilMillis != 0 && await FindMarksAsync(request.UntilMillis, caller) is (var before, { } after))
-            query = query with { Newest = Math.Min(query.Newest, (before ?? after).Revision) };
+        {
+            // The changes before the first mark, and before one that follows an outage, may be from before that time too.
+            Mark last = before is null || (!after.DatesItsEntries() && after.Since < TimeOf(request.UntilMillis)) ? after : before;
+            query = query with { Newest = Math.Min(query.Newest, last.Revision) };
+        }
         await caller.SendAsync(new HistoryResponse { Header = headers.Create(revision) });
-        await new ChangeWalk(caller, member, query).RunAsync();
+        await new ChangeWalk(caller, member, query).RunAsync(replaysAll: request.Replay);
     }
 
     private Task<(Mark? Before, Mark? After)> FindMarksAsync(long unixMillis, HistoryCall caller) =>

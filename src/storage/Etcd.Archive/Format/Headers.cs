@@ -16,6 +16,8 @@ public sealed record Mark(ulong Index, long Revision, DateTimeOffset Time, DateT
 {
     /// <summary>Marks are a second apart. A mark dates its entries if they are known not to have existed this long before it.</summary>
     internal static TimeSpan Precision { get; } = TimeSpan.FromSeconds(3);
+
+    public bool DatesItsEntries() => Time - Since <= Precision;
 }
 
 /// <summary>One history of one cluster. A restore begins the next.</summary>

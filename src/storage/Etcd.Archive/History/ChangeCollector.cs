@@ -22,7 +22,7 @@ public sealed class ChangeCollector(ChangeQuery query, long mostBytes) : IReplay
     public void Began(ReplayedState state, CancellationToken cancellationToken)
     {
         _revision = state.Kv.AppliedRevision;
-        ChangeQuery earlier = query with { Newest = _revision, Limit = 0, WithPrevious = true };
+        ChangeQuery earlier = query with { Newest = _revision, Limit = 0 };
         NextRevision = ChangeScan.Find(state.Kv, earlier, cancellationToken).NextRevision;
     }
 

@@ -18,7 +18,7 @@ public sealed class ChangeLookup(Timeline timeline, SegmentHeader head, Cancella
 
     /// <summary>Gives a change the time of the first mark that includes it.</summary>
     internal static void SetTime(RevisionChanges changes, Mark mark) =>
-        (changes.UnixMillis, changes.MayBeEarlier) = (mark.Time.ToUnixTimeMilliseconds(), mark.Time - mark.Since > Mark.Precision);
+        (changes.UnixMillis, changes.MayBeEarlier) = (mark.Time.ToUnixTimeMilliseconds(), !mark.DatesItsEntries());
 
     /// <returns>The last mark up to that time, and the first after it; null where there is none.</returns>
     public async Task<(Mark? Before, Mark? After)> FindAsync(DateTimeOffset time)

@@ -119,25 +119,62 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
     }
 
     [Fact]
-    public async Task Undo_ByAUserWithOneKey_GoesBackChangeByChange()
+    public async Task Undo_ByAUserWithOneKey_LeavesALaterWriteOfTheSameValue()
     {
-        foreach (string value in new[] { "1", "2", "3" })
+        foreach (string value in new[] { "off", "on", "off", "on" })
             await cluster.Ann.Kv.PutAsync("/app/one", value, Token);
         await CompactAsync(true);
         ToolResult history = await AsAsync("cy", "history", "/app/one", "-w", "json");
         string[] undos = [.. ChangesIn(history).Select(static each => each.GetProperty("undo").GetString()!)];
 
-        ToolResult tooEarly = await RunPrintedAsync(undos[1] + " --yes");
-        List<string> values = [];
-        foreach (string undo in undos)
-        {
-            Assert.Equal(0, (await RunPrintedAsync(undo + " --yes")).Code);
-            values.Add(string.Concat(await ValuesAsync("/app/one")));
-        }
+        ToolResult earlier = await RunPrintedAsync(undos[2] + " --yes");
+        string[] between = await ValuesAsync("/app/one");
+        ToolResult newest = await RunPrintedAsync(undos[0] + " --yes");
 
-        Assert.Equal(3, tooEarly.Code);
-        Assert.Equal(["2", "1", ""], values);
+        Assert.Equal((3, 0), (earlier.Code, newest.Code));
+        Assert.Equal(["on", "off"], [.. between, .. await ValuesAsync("/app/one")]);
         Assert.Contains("permission denied", (await AsAsync("cy", "history", "--prefix", "/app/one")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Undo_OfARevisionThatLeftTheKeyAlone_Fails()
+    {
+        long revision = (await cluster.Ann.Kv.PutAsync("/app/meant", "", Token)).Header.Revision;
+
+        ToolResult result = await AsAsync("ann", "archive", "revert", "--key-name=/app/mistyped", $"--undo={revision}", "--yes");
+
+        Assert.Equal(1, result.Code);
+        Assert.Contains("has changed none of these keys", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task History_UsersContendForAKey_AReplayNamesTheWinner()
+    {
+        await cluster.Ann.Kv.PutAsync("/app/contended", "", Token);
+        DeleteRangeResponse[] deletes =
+            await Task.WhenAll(cluster.Ann.Kv.DeleteAsync("/app/contended", Token), cluster.Bob.Kv.DeleteAsync("/app/contended", Token));
+
+        ToolResult history = await AsAsync("ann", "history", "/app/contended", "--replay", "--limit=1", "-w", "json");
+
+        Assert.Equal(deletes[0].Deleted == 1 ? "ann" : "bob", ChangesIn(history)[0].GetProperty("user").GetString());
+    }
+
+    [Fact]
+    public async Task History_UntilATimeInAnOutage_HasTheChangeBeforeIt()
+    {
+        using var source = new ArchivingServer();
+        await source.StartAsync();
+        long revision = await source.ArchivedAsync() + 1;
+        await source.Client.Kv.PutAsync("k", "", Token);
+        source.Server.Kill();
+        DateTimeOffset inOutage = DateTimeOffset.UtcNow.AddSeconds(1);
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > inOutage.AddSeconds(3), "the clock stands");
+        source.Server.Start();
+        await source.ArchivedAsync();
+
+        ToolResult history = await RunAsync(source.Server, "history", "k", $"--until={inOutage:O}", "-w", "json");
+
+        Assert.Equal(revision, Assert.Single(ChangesIn(history)).GetProperty("revision").GetInt64());
     }
 
     [Fact]
@@ -226,6 +263,8 @@ public sealed partial class HistoryTests(HistoryFixture cluster) : IClassFixture
         Assert.Equal(stored, lines[..4]);
         Assert.StartsWith("The changes up to revision 4 are unknown: they are compacted, and ", lines[4], StringComparison.Ordinal);
         Assert.Equal(["  create  /b", "  change  /a (version 2)"], [lines[6], lines[8]]);
+        Assert.Equal("Nothing else is known up to revision 4.", lines[^1]);
+        Assert.DoesNotContain("undo:", (await RunAsync(server, "history", "/a", "--rev=3")).Output, StringComparison.Ordinal);
         Assert.Equal((0, 0, 1, 1), (history.Code, undone.Code, tooOld.Code, timed.Code));
         Assert.Equal("old", await client.Kv.GetStringAsync("/b", Token));
         Assert.Contains("the state before revision 4 is compacted", tooOld.Error, StringComparison.Ordinal);

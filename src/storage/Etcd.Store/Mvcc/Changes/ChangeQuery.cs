@@ -19,6 +19,10 @@ public sealed record ChangeQuery(ByteString Key, ByteString RangeEnd)
 
     public bool WithPrevious { get; init; }
 
+    /// <summary>For a single key, also lists the version that a compaction has kept, unless the pair before it is wanted. That version
+    /// continues the later changes without a gap.</summary>
+    public bool ListsKeptVersion { get; init; }
+
     /// <summary>Also lists the versions that a compaction has kept, although the changes between them are gone.</summary>
     public bool ListsCompacted { get; init; }
 

@@ -60,9 +60,8 @@ public static class ChangeScan
         }
     }
 
-    /// <summary>The version of a single key that a compaction has kept continues its later changes without a gap. But the pair before
-    /// it is gone.</summary>
-    private static bool ListsKept(ChangeQuery query) => query.ListsCompacted || (query.RangeEnd.IsEmpty && !query.WithPrevious);
+    private static bool ListsKept(ChangeQuery query) =>
+        query.ListsCompacted || query is { ListsKeptVersion: true, RangeEnd.IsEmpty: true, WithPrevious: false };
 
     private static long LastUnlisted(IndexSnapshot index, ChangeQuery query) =>
         query.RangeEnd.IsEmpty && index.View.TryFind(query.Key.Span, out KeyEntry entry)
@@ -106,7 +105,7 @@ public static class ChangeScan
         {
             return null;
         }
-        var changes = new RevisionChanges { Revision = revision };
+        var changes = new RevisionChanges { Revision = revision, Kept = revision <= index.CompactedRevision };
         (uint valueCrc, long? deletedLease, long bytes) = (0, null, 0);
         RecordCursor cursor = records.Scan(first);
         while ((changes.Events.Count == 0 || !query.RangeEnd.IsEmpty) && cursor.MoveNext() && cursor.Revision.Main == revision)

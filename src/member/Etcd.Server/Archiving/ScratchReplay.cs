@@ -22,7 +22,7 @@ internal sealed class ScratchReplay(
 
     private static readonly TimeSpan s_shift = TimeSpan.FromMilliseconds(20);
 
-    private long _chargedBytes, _shiftBegan = clock.GetTimestamp();
+    private long _chargedBytes, _shiftBegan;
     private Replay? _replay;
     private ReplayedState? _state;
     private IFile? _file;
@@ -35,9 +35,11 @@ internal sealed class ScratchReplay(
     /// <inheritdoc cref="Replay.Reached"/>
     public SegmentHeader? Reached => _replay?.Reached;
 
+    /// <summary>Call it first. The time before it, such as a wait for a turn, does not count as work.</summary>
     /// <exception cref="ArchiveException">The member lacks the memory or the disk space for a copy of its state.</exception>
     public void Reserve()
     {
+        _shiftBegan = clock.GetTimestamp();
         CheckDisk(2 * source.Rooms.Backend.SizeBytes);
         Charge(source.StateBytes);
     }

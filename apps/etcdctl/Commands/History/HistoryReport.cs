@@ -44,6 +44,8 @@ internal sealed class HistoryReport(Invocation invocation, HistoryRequest reques
     public void Finish()
     {
         string earlier = _revisions + _gaps.Count > 0 ? "earlier " : "";
+        if (_revisions == 0 && request.RangeEnd.IsEmpty)
+            Print("For the keys that begin with this name, add --prefix.");
         if (_hasDoubtfulUser)
             Print("Where a user is unknown, the requests of several fit. --replay finds out which of them made the change.");
         if (_nextRevision > 0)

@@ -127,7 +127,8 @@ public class CommandLineTests
 
     [Theory]
     [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\nconsole\ndefrag\ndel\ndoctor\ndowngrade\ndu\nelect\n"
-        + "encryption\nendpoint\nget\nhelp\ninvitation\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
+        + "encryption\nendpoint\nget\nhelp\nhistory\n"
+        + "invitation\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
         + "top\ntxn\nuser\nversion\nwatch\n")]
     [InlineData("user|gr", "grant-role\n")]
     [InlineData("get|--min", "--min-create-rev\n--min-mod-rev\n")]

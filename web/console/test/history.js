@@ -96,6 +96,8 @@ await part('history: a deleted prefix comes back, also after a compaction', {}, 
   };
   await bringBack(await revisionOf(remove('/gone/a', '/gone/c')), '2 keys');
 
+  await call('lease/grant', { ID: '88', TTL: 600 });
+  await call('kv/put', { key: base64('/gone/d'), value: base64('old d'), lease: '88' });
   const deletion = await revisionOf(remove('/gone/', '/gone0'));
   await put('/gone/b', 'later');
   await compact();
@@ -105,6 +107,7 @@ await part('history: a deleted prefix comes back, also after a compaction', {}, 
   await bringBack(deletion, '3 keys');
   const values = await Promise.all(['a', 'b', 'c', 'd'].map((name) => valueOf(`/gone/${name}`)));
   expect(values.join(), 'old a,later,old c,old d', 'the values');
+  expect((await call('kv/range', { key: base64('/gone/d') })).kvs[0].lease, '88', 'the lease');
 });
 
 await part('history: a gap, and a search that is not asked for', {}, async (page) => {

@@ -3,13 +3,21 @@ import { stream } from '../api';
 import type { Bytes } from '../bytes';
 import type { RawEvent, RawProgress } from '../history';
 import { type RawKeyValue, parse } from '../keys';
+import { readLease } from '../leases';
 import { pagesOf, rangeOf } from '../prefix';
 import { spanOf } from '../spans';
 import type { FileKey } from './keyFile';
 
 function toFileKey(raw: RawKeyValue): FileKey {
   const { key, value, lease } = parse(raw);
-  return { key, value, hadLease: lease !== '' };
+  return { key, value, hadLease: lease !== '', lease: lease === '' ? undefined : raw.lease };
+}
+
+/** A key gets its lease again if that still runs. */
+async function withLiveLeases(keys: FileKey[], signal: AbortSignal): Promise<FileKey[]> {
+  const live = new Set<string | undefined>();
+  for (const id of new Set(keys.flatMap(({ lease }) => lease ?? []))) if ((await readLease(id, false, signal)).left > 0) live.add(id);
+  return keys.map((one) => (live.has(one.lease) ? { ...one, hadLease: false } : { ...one, lease: undefined }));
 }
 
 async function fromStore(prefix: Bytes, revision: number, signal: AbortSignal): Promise<FileKey[]> {
@@ -35,10 +43,9 @@ async function fromArchive(prefix: Bytes, revision: number, onSearch: (progress:
 
 /** In the order of the keys. */
 export async function readDeletedKeys(prefix: Bytes, revision: number, onSearch: (progress: RawProgress) => void, signal: AbortSignal) {
-  try {
-    return await fromStore(prefix, revision, signal);
-  } catch (error) {
-    if (!/compacted/.test((error as Error).message)) throw error;
+  const keys = await fromStore(prefix, revision, signal).catch((error: Error) => {
+    if (!/compacted/.test(error.message)) throw error;
     return fromArchive(prefix, revision, onSearch, signal);
-  }
+  });
+  return withLiveLeases(keys, signal);
 }

@@ -82,8 +82,8 @@ export async function runImport({ steps, limits }: Plan, onProgress: (done: numb
   for (const batch of batchesOf(steps, limits)) {
     if (stop.aborted) return { written, unknown: 0, problem: 'it was stopped' };
     const compare = batch.map(({ key, seen }) => ({ key: toBase64(key), target: 'MOD', result: 'EQUAL', mod_revision: seen }));
-    const success = batch.map((step) => ({
-      request_put: { key: toBase64(step.key), value: toBase64(step.value), ignore_lease: step.keepsLease },
+    const success = batch.map(({ key, value, lease, keepsLease }) => ({
+      request_put: { key: toBase64(key), value: toBase64(value), lease, ignore_lease: keepsLease && !lease },
     }));
     try {
       const { succeeded } = await callPatiently<{ succeeded?: boolean }>('kv/txn', { compare, success }, AbortSignal.timeout(120_000));

@@ -4,7 +4,10 @@ import { type Bytes, show, size } from '../bytes';
 export interface FileKey {
   key: Bytes;
   value: Bytes;
+  /** It had a lease, which it cannot get again. */
   hadLease: boolean;
+  /** The lease that it gets again. */
+  lease?: string;
 }
 
 /** Browsers have no longer strings. */

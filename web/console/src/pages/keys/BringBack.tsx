@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { Bytes } from '../../bytes';
+import { type Bytes, shellWord } from '../../bytes';
 import type { RawProgress } from '../../history';
+import { Command } from '../../parts/Command';
 import { Dialog } from '../../parts/Dialog';
 import { Problem } from '../../parts/Problem';
 import { Progress } from '../../parts/Progress';
@@ -18,6 +19,7 @@ export function BringBack({ prefix, revision, onClose }: { prefix: Bytes; revisi
   const { progress, result: plan, problem, start } = useTask<Plan>();
   const [search, setSearch] = useState<RawProgress>();
   const { writing, write } = useWriting(words, onClose);
+  const keys = prefix ? `--prefix=${shellWord(prefix)}` : '--all-keys';
   useEffect(
     () => start(async (onProgress, signal) => planImport(await readDeletedKeys(prefix, revision, setSearch, signal), onProgress, signal)),
     [prefix, revision, start],
@@ -29,7 +31,11 @@ export function BringBack({ prefix, revision, onClose }: { prefix: Bytes; revisi
           {progress && progress.total > 0 && <Progress {...progress} text={`${counted(progress.done, 'key')} compared`} onStop={onClose} />}
           {progress?.total === 0 && <Searching progress={search} onStop={onClose} />}
           <Problem text={problem && `Nothing was written: ${problem}.`} />
-          {plan && <Preview plan={plan} source={`Revision ${revision} deleted`} onStart={write} onCancel={onClose} />}
+          {plan && (
+            <Preview plan={plan} source={`Revision ${revision} deleted`} onStart={write} onCancel={onClose}>
+              <Command text={`etcdctl archive revert ${keys} --undo=${revision} --only-missing`} />
+            </Preview>
+          )}
         </>
       )}
     </Dialog>

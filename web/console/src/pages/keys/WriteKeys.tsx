@@ -73,7 +73,7 @@ export function Preview({ plan, source, onStart, onCancel, children }: PreviewPr
       {leased > 0 && (
         <label class="switch">
           <input type="checkbox" checked={takesLeased} onChange={(event) => setTakesLeased(event.currentTarget.checked)} />
-          include {counted(leased, 'key')} that had a lease; without it, a key never expires
+          include {counted(leased, 'key')} that had a lease, to be stored without one and never expire
         </label>
       )}
       <div class="actions">

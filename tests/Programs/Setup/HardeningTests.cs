@@ -60,6 +60,7 @@ public sealed class HardeningTests
             set +e
             {{page[4]}}
             verdict=$?; set -e; test $verdict = 0
+            if etcdctl doctor --security | grep keys.used; then exit 1; fi
             cd /etc/prometheus/etcd
             curl -sS --cacert ca.pem --cert client.pem --key client-key.pem https://127.0.0.1:2379/metrics | grep ^etcd_archive_lag
             END

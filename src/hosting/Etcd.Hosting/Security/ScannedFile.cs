@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Cryptography;
 using Etcd.Cryptography.EncryptedKeys;
+using Etcd.Enrollment.Clients;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 
@@ -48,7 +49,7 @@ internal sealed class ScannedFile
         && (Text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
             || _name.Split('.').Skip(1).Any(static ending => ending is "p8" or "pk8" or "p12" or "pfx" or "jks")
             || (_name.Contains("key", StringComparison.OrdinalIgnoreCase) && !_name.Contains(".cred", StringComparison.Ordinal)
-                && !Text.Contains("-----BEGIN", StringComparison.Ordinal)));
+                && _name != KeyUses.FileName && !Text.Contains("-----BEGIN", StringComparison.Ordinal)));
 
     public bool Contains(ReadOnlySpan<byte> secret) => _content.AsSpan().IndexOf(secret) >= 0;
 

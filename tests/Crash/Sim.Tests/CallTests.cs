@@ -18,7 +18,7 @@ public sealed class CallTests
         ("they only report",
             "Invitations/List Certificates/Keys Encryption/Status Archive/Status Security/Facts Monitor/Metrics Traffic/Top "
             + "Monitor/Compare Space/Usage Health/Check Health/List Health/Watch"),
-        ("only tests with real processes cover them", "Invitations/Withdraw Invitations/Review"),
+        ("only tests with real processes cover them", "Invitations/Withdraw Invitations/Review History/Find History/Read"),
     ];
 
     [Fact, SystemTest]

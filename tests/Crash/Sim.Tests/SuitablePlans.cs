@@ -35,10 +35,13 @@ internal static class SuitablePlans
     /// longer, and prints the seed that does.</summary>
     public static ulong LastFinderOf(PlantedBug? bug) => bug switch
     {
-        PlantedBug.CompactionDropsTombstone => 31,
-        PlantedBug.ExpiredCandidateWins => 29,
+        PlantedBug.CompactionDropsTombstone => 59,
+        PlantedBug.DatabaseAheadOfLog => 11,
+        PlantedBug.ExpiredCandidateWins => 17,
+        PlantedBug.LocalReadAfterCrash => 3,
         PlantedBug.ProposesAppliedRequestAgain => 30,
         PlantedBug.ReadsAloneDuringPromotion => 112,
+        PlantedBug.RotationDoesNotWaitForClients => 20,
         PlantedBug.ShareIsZero => 91,
         PlantedBug.TransferWithoutEvidence => 58,
         PlantedBug.StalledLeaderExpiresLeases => 328,

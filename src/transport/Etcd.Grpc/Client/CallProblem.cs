@@ -40,6 +40,9 @@ internal static class CallProblem
         {
             if (cause is NoConnectionException notConnected)
                 return notConnected;
+            // The framework's limit for a connection, which includes the TLS handshake. The call has waited for it, and was not sent.
+            if (cause is OperationCanceledException { InnerException: TimeoutException })
+                return NoConnectionException.WithoutPreface("i/o timeout");
             if (cause is AuthenticationException handshake)
                 return HandshakeFailed(handshake);
             if (cause is HttpProtocolException protocol)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Etcd.Client.Tests.Fakes;
@@ -274,6 +275,17 @@ public class GrpcChannelTests
         NoConnectionException problem = await Assert.ThrowsAsync<NoConnectionException>(() => CallAsync(channel));
 
         Assert.Equal((ConnectionFault.ServerSpeaksTls, "TLS", true), (problem.Fault, problem.Step, problem.Fault.IsLasting()));
+    }
+
+    [Fact]
+    public async Task Unary_HandshakeOutlastsTheConnectTimeout_WasNotSent()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var options = new GrpcChannelOptions { Tls = new() { TargetHost = "localhost" }, ConnectTimeout = TimeSpan.FromSeconds(1) };
+        using var channel = new GrpcChannel(new GrpcTarget("127.0.0.1", ((IPEndPoint)silent.LocalEndpoint).Port), options);
+
+        await Assert.ThrowsAsync<NoConnectionException>(() => CallAsync(channel));
     }
 
     /// <summary>The HTTP stack reports the failure of its reader in place of its writer's, if the reader is first.</summary>

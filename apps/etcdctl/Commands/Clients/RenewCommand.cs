@@ -54,8 +54,8 @@ internal static class RenewCommand
         CertificateResponse response = await ClientCommands.ManagedAsync(client.Maintenance.RenewCertificateAsync(invocation.Interrupted));
         DateTimeOffset end = ClientCommands.Store(files, response, own.PublicKey);
         bool[] responds = await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
-        // A member keeps the endpoints of its own root.
-        if (Holder.Of(own).MemberId == 0)
+        // A member keeps the endpoints of its own root. A proxy's certificate names no user, so it may not list the members.
+        if (Holder.Of(own) is { MemberId: 0, IsProxy: false })
             await FollowMembersAsync(invocation, settings, client, settings.Endpoints.Where((_, i) => responds[i]));
         return end;
     }

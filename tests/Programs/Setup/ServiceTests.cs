@@ -53,9 +53,9 @@ public sealed class ServiceTests
     [InlineData(@"ExecStart=/usr/bin/etcd \\\n\302\240--client-cert-auth", "is not a valid flag")]
     [InlineData(@"ExecStart=/usr/bin/etcd\n\343\200\200EnvironmentFile=/etc/tls", "line 4; the service would lack EnvironmentFile")]
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=A=b \\\nEnvironmentFile=/etc/secret", "line EnvironmentFile= for a variable")]
-    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS = secret", "would lack Environment$")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS = secret", "would lack a variable of it$")]
     [InlineData(@"ExecStart=/usr/bin/etcd\nEnviromentFile=-/etc/tls", "line 4; the service would lack EnviromentFile")]
-    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack Environment")]
+    [InlineData(@"ExecStart=/usr/bin/etcd\nEnvironment=ETCD_CORS=a secret", "line 4; the service would lack a variable of it")]
     public void Check_OfAUnitThatSystemdReadsOtherwise_Fails_AndShowsNoValue(string lines, string problem) => Run($"""
         install -d -o etcd /var/lib/etcd; drop_in "$(printf 'ExecStart=\n{lines}')"
         fails env SYSTEMD_LOG_COLOR=1 /given/etcd check; says 'problem.*{problem}'; test $(grep -c secret said) = 0

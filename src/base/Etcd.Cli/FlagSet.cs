@@ -7,14 +7,14 @@ namespace Etcd.Cli;
 /// <param name="syntax">How they are written.</param>
 public sealed class FlagSet(FlagSyntax syntax = FlagSyntax.Pflag)
 {
-    private readonly SortedDictionary<string, Flag> _flags = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Flag> _flags = new(StringComparer.Ordinal);
     private readonly List<string> _arguments = [];
 
     /// <summary>What to add to the complaint about an unknown flag; null for nothing.</summary>
     public Func<string, string>? Suggest { get; init; }
 
     /// <summary>By name.</summary>
-    public IEnumerable<Flag> All => _flags.Values;
+    public IEnumerable<Flag> All => _flags.Values.OrderBy(static flag => flag.Name, StringComparer.Ordinal);
 
     public IReadOnlyList<string> Arguments => _arguments;
 
@@ -31,13 +31,13 @@ public sealed class FlagSet(FlagSyntax syntax = FlagSyntax.Pflag)
 
     public void AddAll(FlagSet other)
     {
-        foreach (Flag flag in other.All)
+        foreach (Flag flag in other._flags.Values)
             _flags.TryAdd(flag.Name, flag);
     }
 
     public Flag? Find(string name) => _flags.GetValueOrDefault(name);
 
-    public Flag? FindShorthand(char letter) => _flags.Values.FirstOrDefault(flag => flag.Shorthand == letter);
+    public Flag? FindShorthand(char letter) => All.FirstOrDefault(flag => flag.Shorthand == letter);
 
     public string Text(string name) => _flags[name].Value;
 
@@ -116,7 +116,7 @@ public sealed class FlagSet(FlagSyntax syntax = FlagSyntax.Pflag)
     private void ParseGo(string word, IReadOnlyList<string> words, ref int next)
     {
         (string name, string? value) = Cut(word, word[1] == '-' ? 2 : 1);
-        if (_flags.Values.FirstOrDefault(flag => flag.IsCalled(name)) is not { } flag)
+        if (All.FirstOrDefault(flag => flag.IsCalled(name)) is not { } flag)
         {
             if (name is "help" or "h")
                 throw new HelpRequestedException();

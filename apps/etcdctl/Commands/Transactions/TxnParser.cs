@@ -7,9 +7,6 @@ namespace Etcdctl.Commands.Transactions;
 /// <summary>Reads the lines of a transaction: <c>mod("key") &gt; "5"</c>, <c>put key value</c>, …</summary>
 internal static class TxnParser
 {
-    private static readonly (string Name, Func<Command, Command> AddFlags)[] s_operations =
-        [("get", KvRequests.AddGetFlags), ("put", KvRequests.AddPutFlags), ("del", KvRequests.AddDeleteFlags)];
-
     /// <summary>The quote inside which a comparison ends; null if it ends outside of quotes.</summary>
     public static char? OpenQuote(string line)
     {
@@ -68,20 +65,20 @@ internal static class TxnParser
         if (words.Count < 2)
             throw Invalid($"invalid txn compare request: {line}");
         var root = new Command { Use = "txn", Short = "" };
-        // Making the flags takes most of a line's time, so a line that begins with its command gets only that one.
-        bool isNamed = s_operations.Any(each => each.Name == words[0]);
-        foreach ((string name, Func<Command, Command> addFlags) in s_operations.Where(each => !isNamed || each.Name == words[0]))
-            root.Add(addFlags(new Command { Use = name, Short = "" }));
+        Command get = KvRequests.AddGetFlags(new Command { Use = "get", Short = "" });
+        Command put = KvRequests.AddPutFlags(new Command { Use = "put", Short = "" });
+        Command delete = KvRequests.AddDeleteFlags(new Command { Use = "del", Short = "" });
+        root.Add(get, put, delete);
         (Command command, List<string> rest) = CommandLine.Find(root, words);
         try
         {
             FlagSet flags = command.AllFlags();
             flags.Parse(rest);
-            if (command.Name == "get")
+            if (command == get)
                 return new RequestOp { RequestRange = KvRequests.Get(flags) };
-            if (command.Name == "put")
+            if (command == put)
                 return new RequestOp { RequestPut = KvRequests.Put(flags, Stream.Null) };
-            if (command.Name == "del")
+            if (command == delete)
                 return new RequestOp { RequestDeleteRange = KvRequests.Delete(flags, out _) };
         }
         catch (Exception problem) when (problem is UsageException or HelpRequestedException)

@@ -192,10 +192,6 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
             Interlocked.Increment(ref _connections);
             return connection;
         }
-        catch (OperationCanceledException) when (_options.WaitsForServer)
-        {
-            throw NoConnectionException.WithoutPreface("i/o timeout");
-        }
         finally
         {
             _hasConnected = connection is not null;

@@ -42,6 +42,10 @@ public sealed class ClearPasswordTests : IDisposable
         AddUsers(cluster.Members[proposer].Ctl);
 
         cluster.Members.ForEach(static member => AssertLogsIn(member.Ctl));
+        // A stop waits only two seconds for the archive, and hashing the passwords can take longer on a busy machine.
+        cluster.Members[0].Ctl.As($"root:{Added}").Run("put", "last", "v");
+        string[] export = ["archive", "export", url, _folder.Combine("last.db"), "--rev=2"];
+        await Wait.UntilAsync(() => RealTool.Run(OurProgram.Native("etcdutl"), export).ExitCode == 0, "the archive lacks the last write");
         cluster.Members[0].Stop();
         // The notes of the retention have only a name.
         string[] objects = [.. FilesIn(archive).Where(static file => !file.Contains("/keep-", StringComparison.Ordinal))];

@@ -26,17 +26,15 @@ v2() { ETCDCTL_API=2 etcdctl --ca-file "$ETCDCTL_CACERT" --cert-file "$ETCDCTL_C
 
 v2_keys() { v2 get "/many/$VALUES" || http "/v2/keys/many/[1-$VALUES]" -X PUT -d value=v --parallel; }
 
-# The gRPC proxy's own port has no TLS, because Go's etcdctl cannot connect to that of Go's etcd 3.5.30.
 grpc_proxy() {
-  etcd grpc-proxy start --listen-addr "$SPARE" --endpoints "$ETCDCTL_ENDPOINTS" --cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"
+  etcd grpc-proxy start --listen-addr "$SPARE" --endpoints "$ETCDCTL_ENDPOINTS" \
+    --{cacert,trusted-ca-file}="$ETCDCTL_CACERT" --cert{,-file}="$SECRETS/proxy.pem" --key{,-file}="$SECRETS/proxy.key"
 }
-via_grpc_proxy() { unset ETCDCTL_{CACERT,CERT,KEY}; ETCDCTL_ENDPOINTS=http://$SPARE etcdctl "$@"; }
-
 gateway() { etcd gateway start --listen-addr "$SPARE" --endpoints "${ETCDCTL_ENDPOINTS#https://}"; }
-via_gateway() { ETCDCTL_ENDPOINTS=https://$SPARE etcdctl "$@"; }
 
-# await_proxy VIA
-await_proxy() { await listens; "$1" get none; }
+# proxied ARGUMENT…: etcdctl at the proxy.
+proxied() { ETCDCTL_ENDPOINTS=https://$SPARE etcdctl "$@"; }
+await_proxy() { await listens; ETCDCTL_COMMAND_TIMEOUT=3s proxied get none; }
 listens() { : 2>/dev/null <>"/dev/tcp/${SPARE/://}"; }
 
 id_of() { etcdctl member list | awk -F ', ' -v name="$1" '$3 == name { print $1 }'; }
@@ -47,7 +45,7 @@ lead() { ETCDCTL_ENDPOINTS=$ALL etcdctl move-leader "$(id_of "$1")"; }
 # A member's ID comes from its URL and the current second, and a removed ID is rejected. So each learner gets another loopback address.
 new_address() { echo "127.1.$((RANDOM % 250)).$((RANDOM % 250 + 1))"; }
 add_learner() { etcdctl member add spare --learner --peer-urls "https://$(new_address):$SPARE_PORT"; }
-learner() { etcdctl member list | awk -F ', ' '$6 == "true" { print $1 }'; }
+learner() { etcdctl member list | awk -F ', ' '$2 == "unstarted" { print $1 }'; }
 remove_learner() { etcdctl member remove "$(learner)"; }
 
 revision() { etcdctl get none -w fields | awk '/"Revision"/ { print $3 }'; }
@@ -100,6 +98,5 @@ deleted() {
   etcdctl put gone/key value
   etcdctl del gone/key
   revision >deletion
-  await archived
+  sleep 1 # A command would otherwise wait for the member's next write to the archive.
 }
-archived() { etcdctl archive revert --key-name gone/key --undo "$(<deletion)"; }

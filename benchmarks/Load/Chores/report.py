@@ -3,7 +3,7 @@ import statistics
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from .settings import LIMIT_SECONDS, Side
+from .settings import Side
 from .shell import Cost, Failed, TooSlow
 
 
@@ -29,13 +29,13 @@ def number(value: float | None, factor: int = 1) -> str:
 
 def time_of(result: Result) -> str:
     if isinstance(result.failure, TooSlow):
-        return f'over {number(LIMIT_SECONDS, 1000)}'
+        return f'over {number(result.failure.seconds, 1000)}'
     return 'failed' if result.failure else number(result.seconds, 1000)
 
 
 def ratio_of(result: Result, other: Result) -> str:
     if result.failure and other.seconds:
-        return '**failed**'
+        return '**over**' if isinstance(result.failure, TooSlow) else '**failed**'
     if not result.seconds or not other.seconds:
         return '–'
     ratio = result.seconds / other.seconds

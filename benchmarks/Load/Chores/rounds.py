@@ -1,12 +1,14 @@
 """Chooses the chores, and runs each on all sides in turn. A shared machine changes its pace, so only neighbours in time are comparable."""
 import contextlib
 import datetime
+import functools
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -24,10 +26,15 @@ def chosen_groups(words: list[str]) -> list[Group]:
     def is_named(word: str, group: Group, chore: Chore) -> bool:
         return word == group.name if any(word == known.name for known in GROUPS) else word in chore.name
 
+    def within(group: Group, chore: Chore) -> Chore:
+        if group.slow:
+            chore = replace(chore, large=chore.large and bool(words), limit_seconds=10 * chore.limit_seconds)
+        return replace(chore, go=chore.go and group.go)
+
     for word in words:
         if not any(is_named(word, group, chore) for group in GROUPS for chore in group.chores):
             sys.exit(f'chores: no group or chore is called "{word}"; --list shows them')
-    return [replace(group, chores=[replace(chore, go=chore.go and group.go) for chore in group.chores
+    return [replace(group, chores=[within(group, chore) for chore in group.chores
                                    if not words or any(is_named(word, group, chore) for word in words)]) for group in GROUPS]
 
 
@@ -43,20 +50,20 @@ def chosen_sides() -> list[Side]:
 
 
 def measure(chore: Chore, stage: Folder) -> Cost:
-    shell = stage.shell
-    with shell.beside(chore.beside) if chore.beside else contextlib.nullcontext():
+    run = functools.partial(stage.shell.run, limit_seconds=chore.limit_seconds)
+    with stage.shell.beside(chore.beside) if chore.beside else contextlib.nullcontext():
         if chore.before:
-            shell.measure(chore.before)
+            run(chore.before)
         cpu_before = stage.member_cpu_seconds()
         try:
-            cost = shell.measure(chore.command) if isinstance(chore.command, str) else chore.command(stage)
+            cost = run(chore.command) if isinstance(chore.command, str) else chore.command(stage)
             cpu = [seconds - cpu_before.get(pid, 0) for pid, seconds in stage.member_cpu_seconds().items()]
         except Failed:
             with contextlib.suppress(Failed):
-                shell.measure(chore.after)
+                run(chore.after)
             raise
         if chore.after:
-            shell.measure(chore.after)
+            run(chore.after)
     return replace(cost, member_cpu_seconds=sum(cpu) if cpu else None)
 
 
@@ -70,7 +77,8 @@ def run_round(chore: Chore, stage: Folder, result: Result) -> None:
         print(f'chores: {chore.name}, {stage.side.name}: {failure}', file=sys.stderr)
 
 
-def run_on(kind: type[Folder], size: str, chores: list[Chore], sides: list[Side], work: Path) -> dict[str, dict[str, Result]]:
+def run_on(kind: type[Folder], size: str, chores: list[Chore], sides: list[Side], work: Path) -> Iterator[tuple[str, dict[str, Result]]]:
+    """Yields each chore's name, and its results by side."""
     sides = [side for side in sides if (kind.has_encryption or not side.is_encrypted) and (not side.is_go or any(c.go for c in chores))]
     results = {chore.name: {side.name: Result() for side in sides if chore.go or not side.is_go} for chore in chores}
     with contextlib.ExitStack() as cleanup:
@@ -91,7 +99,7 @@ def run_on(kind: type[Folder], size: str, chores: list[Chore], sides: list[Side]
                     run_round(chore, stages[name], result)
             times = ', '.join(f'{name} {time_of(result)}' for name, result in results[chore.name].items())
             print(f'{time.strftime("%X")} {chore.name}, {size}: {times}', file=sys.stderr)
-    return results
+            yield chore.name, results[chore.name]
 
 
 def print_setting(sides: list[Side], load: float) -> None:
@@ -116,16 +124,18 @@ def main(arguments: list[str], usage: str | None) -> None:
     batches: dict[tuple[type[Folder], str], list[Chore]] = {}
     for group in groups:
         batches.setdefault((group.stage, group.name if group.stage is EmptyCluster else ''), []).extend(group.chores)
-    results: dict[str, dict[str, dict[str, Result]]] = {size: {} for size in SIZES}
-    with tempfile.TemporaryDirectory(prefix='chores-') as work:
-        for (kind, _), chores in batches.items():
-            for size in SIZES:
-                if sized := [chore for chore in chores if chore.large or size == 'small']:
-                    results[size] |= run_on(kind, size, sized, sides, Path(work))
-    rows = {(chore.name, size): results[size][chore.name]
-            for group in groups for chore in group.chores for size in SIZES if chore.name in results[size]}
-    print_setting(sides, load)
-    print_table(rows, sides)
+    rows: dict[tuple[str, str], dict[str, Result]] = {}
+    try:
+        with tempfile.TemporaryDirectory(prefix='chores-') as work:
+            for (kind, _), chores in batches.items():
+                for size in SIZES:
+                    if sized := [chore for chore in chores if chore.large or size == 'small']:
+                        rows.update(((name, size), row) for name, row in run_on(kind, size, sized, sides, Path(work)))
+    finally:
+        # An interrupted run prints the rows that it has.
+        order = [(chore.name, size) for group in groups for chore in group.chores for size in SIZES]
+        print_setting(sides, load)
+        print_table({key: rows[key] for key in order if key in rows}, sides)
     failures = [result.failure for row in rows.values() for name, result in row.items() if name in ('ours', 'encrypted')]
     if any(failure and not isinstance(failure, TooSlow) for failure in failures):
         sys.exit('chores: a chore failed on ours')

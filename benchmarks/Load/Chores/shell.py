@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from .settings import LIMIT_SECONDS, Side
+from .settings import Side
 
 HERE = Path(__file__).resolve().parent
 
@@ -19,7 +19,9 @@ class Failed(Exception):
 
 
 class TooSlow(Failed):
-    pass
+    def __init__(self, what: str, seconds: float) -> None:
+        super().__init__(f'{what} took more than {seconds:g} s')
+        self.seconds = seconds
 
 
 @dataclass
@@ -64,13 +66,10 @@ class Shell:
         finally:
             kill(process)
         if not has_exited:
-            raise TooSlow(f'`{line}` took more than {limit_seconds:g} s')
+            raise TooSlow(f'`{line}`', limit_seconds)
         if process.returncode != 0:
             raise Failed(f"`{line}` exited with {process.returncode}: {self.end_of('errors.log')}")
         return Cost(seconds, int((self.folder / 'peak').read_text()) * 1024 / 1e6)
-
-    def measure(self, line: str) -> Cost:
-        return self.run(line, LIMIT_SECONDS)
 
     def end_of(self, log: str) -> str:
         return (self.folder / log).read_text(errors='replace')[-600:].strip()

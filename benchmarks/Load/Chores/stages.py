@@ -28,9 +28,11 @@ def secrets_in(work: Path) -> Path:
     """RSA 2048, as kubeadm makes them."""
     shell = Shell(known_sides()[0], work / 'secrets')
     new_key = 'openssl req -x509 -newkey rsa:2048 -nodes -days 2'
-    shell.run(f'umask 077; openssl rand -hex 32 >encryption.key; {new_key} -subj /CN=ca -keyout ca.key -out ca.pem; '
-              f'{new_key} -subj /CN=root -keyout cert.key -out cert.pem -CA ca.pem -CAkey ca.key '
-              '-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE')
+    shell.run(f'umask 077; openssl rand -hex 32 >encryption.key; {new_key} -subj /CN=ca -keyout ca.key -out ca.pem')
+    # The gRPC proxy rejects a certificate that has a common name.
+    for name, subject in (('cert', '/CN=root'), ('proxy', '/O=proxy')):
+        shell.run(f'{new_key} -subj {subject} -keyout {name}.key -out {name}.pem -CA ca.pem -CAkey ca.key '
+                  '-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE')
     return shell.folder
 
 
@@ -86,7 +88,7 @@ class EmptyCluster(Folder):
         secrets = secrets_in(work)
         self.shell.variables |= {
             'ETCDCTL_CACERT': f'{secrets}/ca.pem', 'ETCDCTL_CERT': f'{secrets}/cert.pem', 'ETCDCTL_KEY': f'{secrets}/cert.key',
-            'ETCDCTL_ENDPOINTS': self.clients[0], 'ETCDCTL_COMMAND_TIMEOUT': '10m', 'ALL': ','.join(self.clients)}
+            'ETCDCTL_ENDPOINTS': self.clients[0], 'ETCDCTL_COMMAND_TIMEOUT': '10m', 'ALL': ','.join(self.clients), 'SECRETS': str(secrets)}
         self.tls = api.tls_of(self.shell.variables)
 
     def identity_of(self, number: int) -> str:
@@ -109,7 +111,7 @@ class EmptyCluster(Folder):
                 with contextlib.closing(api.connect(self.clients[number], self.tls)) as connection:
                     return api.post(connection, 'kv/range', '{"key":"AA=="}')
             if time.monotonic() > deadline:
-                raise TooSlow(f'm{number} serves no read after {LIMIT_SECONDS:g} s')
+                raise TooSlow(f'the start of m{number}', LIMIT_SECONDS)
             time.sleep(0.01)
         raise Failed(f"m{number} has exited: {self.shell.end_of(f'm{number}.log')}")
 
@@ -170,4 +172,4 @@ class Managed(Folder):
             name, _, value = line.partition('=')
             shell.variables[name] = value
         self.members[0] = shell.start('exec etcd --config-file m0/etcd.yaml', 'm0.log')
-        shell.run('await etcdctl get none; await etcdctl archive status')
+        shell.run('await etcdctl get none; etcdctl user add root --no-password; etcdctl auth enable; await etcdctl archive status')

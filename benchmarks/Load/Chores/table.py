@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .floor import send_and_write
+from .settings import LIMIT_SECONDS
 from .shell import Cost
 from .stages import Cluster, EmptyCluster, Folder, Managed
 
@@ -18,6 +19,7 @@ class Chore:
     large: bool = False  # Also runs with the large input.
     go: bool = True  # Go's etcd 3.5 has a counterpart.
     once: bool = False  # Cannot be repeated, so it has one round.
+    limit_seconds: float = LIMIT_SECONDS
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,7 @@ class Group:
     stage: type[Folder]
     chores: list[Chore]
     go: bool = True
+    slow: bool = False  # The large input takes minutes, so it runs only by name, with ten times the limit.
 
 
 def plain(command: str, before: str = '', after: str = '', large: bool = False, go: bool = True) -> Chore:
@@ -127,14 +130,14 @@ GROUPS = [
         Chore('/metrics', 'http /metrics'),
     ]),
     Group('proxies', Cluster, [
-        Chore('grpc-proxy: get', 'via_grpc_proxy get fill/00000002', 'await_proxy via_grpc_proxy', beside='grpc_proxy'),
-        Chore('grpc-proxy: 10,000 values', f'via_grpc_proxy {PAGE}', 'await_proxy via_grpc_proxy', beside='grpc_proxy', large=True),
-        Chore('gateway: get', 'via_gateway get fill/00000002', 'await_proxy via_gateway', beside='gateway'),
-        Chore('gateway: 10,000 values', f'via_gateway {PAGE}', 'await_proxy via_gateway', beside='gateway', large=True),
+        Chore('grpc-proxy: get', 'proxied get fill/00000002', 'await_proxy', beside='grpc_proxy'),
+        Chore('grpc-proxy: 10,000 values', f'proxied {PAGE}', 'await_proxy', beside='grpc_proxy', large=True),
+        Chore('gateway: get', 'proxied get fill/00000002', 'await_proxy', beside='gateway'),
+        Chore('gateway: 10,000 values', f'proxied {PAGE}', 'await_proxy', beside='gateway', large=True),
     ]),
     Group('console', Cluster, go=False, chores=[
         Chore('console: the page', 'http /console/ --compressed'),
-        Chore('console: overview', 'until_output data: http /console/events --no-buffer'),
+        Chore('console: overview', 'grep -qm1 data: < <(http /console/events --no-buffer)'),
         Chore('console: keys', f'''api kv/range '{{{FILL},"limit":500,"keys_only":true,"serializable":true}}' ''', large=True),
         Chore('console: usage', '''api space/usage '{"prefix":"ZmlsbC8=","depth":1,"limit":100,"serializable":true}' ''', large=True),
         Chore('console: history', f'''api history/list '{{{FILL},"limit":50}}' ''', large=True),
@@ -151,7 +154,8 @@ GROUPS = [
         Chore('v2 mk', 'v2 mk /new value', after='v2 rm /new'),
         Chore('v2 mkdir', 'v2 mkdir /folder', after='v2 rmdir /folder'),
         Chore('v2 setdir', 'v2 setdir /folder', after='v2 rmdir /folder'),
-        Chore('v2 updatedir', 'v2 updatedir /folder --ttl 60', 'v2 mkdir /folder', 'v2 rmdir /folder'),
+        # This command fails with Go's etcd 3.5.30.
+        Chore('v2 updatedir', 'v2 updatedir /folder --ttl 60', 'v2 mkdir /folder', 'v2 rmdir /folder', go=False),
         Chore('v2 rmdir', 'v2 rmdir /folder', 'v2 mkdir /folder'),
         Chore('v2 watch', 'v2 watch /key --after-index "$(<index)"',
               '''v2 -o extended set /key a | awk '/^Modified-Index/ { print $2 }' >index; v2 set /key b'''),
@@ -161,11 +165,11 @@ GROUPS = [
         Chore('v2 role add', 'v2 role add r2', after='v2 role remove r2'),
         Chore('v2 user add', 'v2 user add u2:secret', after='v2 user remove u2'),
     ]),
-    Group('users', EmptyCluster, [
+    Group('users', EmptyCluster, slow=True, chores=[
         Chore('add many users', 'many_users', large=True, once=True),
         Chore('list many users', 'etcdctl user list', 'many_users', large=True),
     ]),
-    Group('grants', EmptyCluster, [
+    Group('grants', EmptyCluster, slow=True, chores=[
         Chore('add many grants to a role', 'many_grants', large=True, once=True),
         Chore('list many grants', 'etcdctl role get many', 'many_grants', large=True),
     ]),
@@ -187,7 +191,8 @@ GROUPS = [
         Chore('etcdutl archive list', 'etcdutl archive list "$ARCHIVE"'),
         Chore('etcdutl archive verify', 'etcdutl archive verify "$ARCHIVE"', large=True),
         Chore('etcdutl archive export', 'etcdutl archive export "$ARCHIVE" new.db', after='rm new.db', large=True),
-        Chore('etcdutl audit search', 'etcdutl audit search $(find m0 -name "audit*.log")'),
+        # Exit code 3 says that the log is incomplete, as it is after a restore.
+        Chore('etcdutl audit search', 'etcdutl audit search m0/log/audit.log || [ $? = 3 ]'),
     ]),
     Group('certificates', Folder, [
         plain('cfssl version'),

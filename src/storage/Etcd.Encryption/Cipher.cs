@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Etcd.Cryptography;
 
@@ -44,10 +45,7 @@ public sealed class Cipher
             return false;
         uint salt = BinaryPrimitives.ReadUInt32BigEndian(record);
         Subkey subkey = _lastRead is { } last && last.Salt == salt ? last : _lastRead = SubkeyOf(salt);
-        Aes256Gcm aes = subkey.Rent(out int slot);
-        bool isAuthentic = aes.TryDecrypt(record[SaltBytes..HeadBytes], record[HeadBytes..^TagBytes], record[^TagBytes..], plain, context);
-        subkey.Return(aes, slot);
-        return isAuthentic;
+        return subkey.Aes.TryDecrypt(record[SaltBytes..HeadBytes], record[HeadBytes..^TagBytes], record[^TagBytes..], plain, context);
     }
 
     /// <returns>Null if the record was altered, or belongs to another key or context.</returns>
@@ -91,9 +89,7 @@ public sealed class Cipher
             Subkey subkey = _cipher.SubkeyToWrite(plain.Length);
             BinaryPrimitives.WriteUInt128BigEndian(record, _nextNonce++);
             BinaryPrimitives.WriteUInt32BigEndian(record, subkey.Salt);
-            Aes256Gcm aes = subkey.Rent(out int slot);
-            aes.Encrypt(record[SaltBytes..HeadBytes], plain, record[HeadBytes..^TagBytes], record[^TagBytes..], context);
-            subkey.Return(aes, slot);
+            subkey.Aes.Encrypt(record[SaltBytes..HeadBytes], plain, record[HeadBytes..^TagBytes], record[^TagBytes..], context);
         }
 
         public byte[] Encrypt(ReadOnlySpan<byte> plain, ReadOnlySpan<byte> context)
@@ -104,22 +100,17 @@ public sealed class Cipher
         }
     }
 
-    /// <summary>An <see cref="Aes256Gcm"/> is costly to make and must not be shared by threads, so one waits for each processor.</summary>
+    /// <summary>An <see cref="Aes256Gcm"/> is costly to make and must not be shared by threads, so each thread has its own.</summary>
+    [SuppressMessage("Design", "CA1001", Justification = "Nobody knows when its last reader has finished, so finalizers free it.")]
     private sealed class Subkey(uint salt, byte[] secret)
     {
-        private readonly Aes256Gcm?[] _idle = new Aes256Gcm?[Math.Min(Environment.ProcessorCount, 16)];
+        private readonly ThreadLocal<Aes256Gcm> _aes = new(() => new Aes256Gcm(secret));
         private long _uses;
 
         public uint Salt => salt;
 
+        public Aes256Gcm Aes => _aes.Value!;
+
         public long CountUses(long more) => Interlocked.Add(ref _uses, more);
-
-        public Aes256Gcm Rent(out int slot)
-        {
-            slot = Thread.GetCurrentProcessorId() % _idle.Length;
-            return Interlocked.Exchange(ref _idle[slot], null) ?? new Aes256Gcm(secret);
-        }
-
-        public void Return(Aes256Gcm aes, int slot) => Interlocked.Exchange(ref _idle[slot], aes)?.Dispose();
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Bolt.Format;
 using Etcd.Bolt.Pages;
 using Etcd.Bolt.Tree;
@@ -22,6 +23,7 @@ public sealed class BoltCursor
     private int _depth;
     private long _changesSeen;
     private int _walkedLeaves, _readAheadTo; // The second is an index in the present leaf's parent.
+    private long _readAheadPages; // Of each leaf.
     private bool _isAt;
     private Element _element;
 
@@ -53,14 +55,19 @@ public sealed class BoltCursor
     /// caller passes those that it uses to <see cref="BoltReadTransaction.Verify"/>.</summary>
     public bool SkipsRecords { get; set; }
 
-    private DatabaseView View => _reader is not null ? _reader.View : _writer!.Tree.Plan.Base;
-
-    private Element Current
+    private DatabaseView View
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _reader is not null ? _reader.View : _writer!.Tree.Plan.Base;
+    }
+
+    private ref readonly Element Current
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
             _ = View; // Throws if the transaction is over.
-            return _element;
+            return ref _element;
         }
     }
 
@@ -215,7 +222,7 @@ public sealed class BoltCursor
             Push(new CursorFrame(child));
             return;
         }
-        TreePage page = View.Page(parent.Child, SkipsRecords);
+        TreePage page = View.Page(parent.Child, SkipsRecords, isWalking && Top.Index < _readAheadTo ? _readAheadPages : 0);
         if (!page.IsLeaf)
         {
             _readAheadTo = 0;
@@ -243,6 +250,7 @@ public sealed class BoltCursor
         for (_readAheadTo = Math.Max(_readAheadTo, Top.Index + 1); _readAheadTo < end; _readAheadTo++)
             ahead.Add(Top[_readAheadTo].Child, pagesEach);
         ahead.Flush();
+        _readAheadPages = pagesEach;
     }
 
     private void RequireRange(in TreePage page, ReadOnlySpan<byte> from)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Bolt.Pages;
 using Etcd.Foundation;
 
@@ -25,7 +26,11 @@ public sealed class BoltReadTransaction : IDisposable
     /// <summary>Whether any transaction has found damage since the file was opened; false for a file without checksums.</summary>
     public bool HasFoundDamage => View.HasFoundDamage;
 
-    internal DatabaseView View => _view ?? throw new BoltException(BoltError.TransactionClosed);
+    internal DatabaseView View
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _view ?? throw new BoltException(BoltError.TransactionClosed);
+    }
 
     private BoltBucket Root => new(this, View.RootBucket);
 
@@ -43,6 +48,9 @@ public sealed class BoltReadTransaction : IDisposable
 
     /// <summary>Asks the disk for a value that will be read soon. A hint.</summary>
     public void Prefetch(BoltPlace place) => View.Mapping.Prefetch(place.Offset, place.Bytes);
+
+    /// <summary>Asks the processor for the beginning of a value that will be read next. A hint.</summary>
+    public void PrefetchInMemory(BoltPlace place) => View.PrefetchInMemory(place.Offset, place.Bytes);
 
     /// <summary>Compares a part of a value from <see cref="BoltBucket.TryGetUnverified"/> with its checksums.</summary>
     /// <exception cref="CorruptException">It does not match.</exception>

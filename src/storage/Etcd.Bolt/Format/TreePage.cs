@@ -55,9 +55,9 @@ internal readonly unsafe struct TreePage
                 return new Element(KeyAt(at, element.Word0, element.Word1), (int)element.Word1, 0, element.Child);
             byte* key = KeyAt(at, element.Word1, element.Word2);
             if (element.Word3 > PageFormat.MaxValueBytes || key + element.Word2 + element.Word3 > _start + _bytes)
-                throw _view.Corrupt(at, $"value of element {index} ends outside its page: {element.Word3} bytes");
+                throw ValueOutside(index, element.Word3);
             if (element.Word0 > PageFormat.BucketFlag)
-                throw _view.Corrupt(at, $"leaf element {index} has unknown flags: expected 0 or 1, found {element.Word0}");
+                throw UnknownFlags(index, element.Word0);
             return new Element(key, (int)element.Word2, (int)element.Word3, element.Word0);
         }
     }
@@ -159,7 +159,17 @@ internal readonly unsafe struct TreePage
         // Both words are 32 bits wide, so the sum cannot wrap round a 64-bit pointer.
         byte* key = element + position;
         if (keyBytes > PageFormat.MaxKeyBytes || key + keyBytes > _start + _bytes)
-            throw _view.Corrupt(element, $"key lies outside its page: position {position}, {keyBytes} bytes");
+            throw KeyOutside(element, position, keyBytes);
         return key;
     }
+
+    // A method that formats a message prepares for that in every call, so the messages are not in the methods that read elements.
+    private Foundation.CorruptException KeyOutside(byte* element, uint position, uint bytes) =>
+        _view.Corrupt(element, $"key lies outside its page: position {position}, {bytes} bytes");
+
+    private Foundation.CorruptException ValueOutside(int index, uint bytes) =>
+        _view.Corrupt(ElementAt(index), $"value of element {index} ends outside its page: {bytes} bytes");
+
+    private Foundation.CorruptException UnknownFlags(int index, uint flags) =>
+        _view.Corrupt(ElementAt(index), $"leaf element {index} has unknown flags: expected 0 or 1, found {flags}");
 }

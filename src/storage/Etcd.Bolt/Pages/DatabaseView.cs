@@ -97,12 +97,14 @@ internal sealed unsafe class DatabaseView
 
     /// <summary>A branch or leaf page that matches its checksums.</summary>
     /// <param name="skipsRecords">Whether only the header and the elements of a leaf are verified.</param>
+    /// <param name="requestedPages">How many of its pages the caller has asked the kernel for.</param>
     /// <exception cref="CorruptException">The id is out of bounds or the page is not what it should be.</exception>
-    public TreePage Page(PageId id, bool skipsRecords = false)
+    public TreePage Page(PageId id, bool skipsRecords = false, long requestedPages = 0)
     {
         PageHeader header = Header(id, out byte* start);
         long bytes = (header.Overflow + 1L) * _pageSizeBytes;
-        ReadOverflow(id, header.Overflow);
+        if (header.Overflow >= requestedPages)
+            ReadOverflow(id, header.Overflow);
         long headBytes = PageFormat.HeaderBytes + ((long)header.Count * PageFormat.ElementBytes);
         Verify(start, skipsRecords && header.Flags == PageFormat.LeafFlag ? Math.Min(headBytes, bytes) : bytes);
         return Checked(start, bytes, header);
@@ -149,11 +151,16 @@ internal sealed unsafe class DatabaseView
     /// <param name="isVerified">Whether all of the page will be verified, or only its beginning read.</param>
     public void Prefetch(PageId id, bool isVerified)
     {
+        if (id.Number < _highWater)
+            PrefetchInMemory((long)id.Number * _pageSizeBytes, isVerified && HasChecksums ? _pageSizeBytes : 1);
+    }
+
+    /// <summary>As <see cref="Prefetch"/>, for the first 4 KiB of some bytes. No address is read.</summary>
+    public void PrefetchInMemory(long offset, int bytes)
+    {
         const int CacheLineBytes = 64, MostBytes = 4096;
-        if (!Sse.IsSupported || id.Number >= _highWater)
-            return;
-        for (int offset = 0; offset < (isVerified && HasChecksums ? MostBytes : 1); offset += CacheLineBytes)
-            Sse.Prefetch0(_base + ((long)id.Number * _pageSizeBytes) + offset);
+        for (int i = 0; Sse.IsSupported && i < Math.Min(bytes, MostBytes); i += CacheLineBytes)
+            Sse.Prefetch0(_base + offset + i);
     }
 
     /// <summary>The header of a page of any kind, which with its overflow lies below the high water mark.</summary>

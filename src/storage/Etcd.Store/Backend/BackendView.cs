@@ -99,9 +99,8 @@ internal sealed class BackendView
 
     /// <summary>The record at a place that was found in this view.</summary>
     /// <param name="buffer">Null at first. The result is valid until it is used again.</param>
-    public ReadOnlySpan<byte> RecordAt(scoped in RecordPlace place, scoped ref byte[]? buffer) => place.Batch == RecordPlace.InPages
-        ? _pages.RecordAt(place.InPage, ref buffer)
-        : Batches[place.Batch].Records[place.Index].Value.Span;
+    public ReadOnlySpan<byte> RecordAt(scoped in RecordPlace place, scoped ref byte[]? buffer, Span<byte> room = default) =>
+        place.Batch == RecordPlace.InPages ? _pages.RecordAt(place.InPage, ref buffer, room) : Batches[place.Batch].Records[place.Index].Value.Span;
 
     /// <summary>Which batch a record of that revision would be in.</summary>
     /// <returns>False if it can only be in the pages.</returns>
@@ -185,12 +184,12 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
     }
 
     /// <summary>The record of a put.</summary>
-    public ReadOnlySpan<byte> RecordAt(BoltPlace place, scoped ref byte[]? buffer) =>
-        format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place), ref buffer);
+    public ReadOnlySpan<byte> RecordAt(BoltPlace place, scoped ref byte[]? buffer, Span<byte> room) =>
+        format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place), ref buffer, room);
 
     /// <summary>Verifies and returns a part of the record of a put. The first part is verified together with the record's key.</summary>
     /// <exception cref="Foundation.CorruptException">These bytes are damaged.</exception>
-    public ReadOnlySpan<byte> PartAt(BoltPlace place, int start, int bytes, scoped ref byte[]? buffer)
+    public ReadOnlySpan<byte> PartAt(BoltPlace place, int start, int bytes, scoped ref byte[]? buffer, Span<byte> room)
     {
         // An encrypted record is read whole, and decrypting it again for a later part authenticates it again.
         int storedBytes = format.Key is null ? bytes : place.Bytes;
@@ -198,7 +197,7 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
             transaction.Verify(transaction.ValueAt(new BoltPlace(place.Offset - RevisionKey.Bytes, RevisionKey.Bytes + storedBytes)));
         else if (format.Key is null)
             transaction.Verify(transaction.ValueAt(place).Slice(start, bytes));
-        return RecordAt(place, ref buffer).Slice(start, bytes);
+        return RecordAt(place, ref buffer, room).Slice(start, bytes);
     }
 
     /// <summary>On a page, the key lies right before its value.</summary>

@@ -69,10 +69,12 @@ public sealed class DatabaseFormat
 
     /// <summary>For many records in a row: the result is valid until the buffer is used again.</summary>
     /// <param name="buffer">Null at first.</param>
+    /// <param name="room">Where the caller would copy the record. It is decrypted to there if it fits.</param>
     /// <exception cref="CorruptException">It was altered.</exception>
-    internal ReadOnlySpan<byte> ReadRecord(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, scoped ref byte[]? buffer) =>
+    internal ReadOnlySpan<byte> ReadRecord(
+        scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, scoped ref byte[]? buffer, Span<byte> room = default) =>
         _records is null || stored.IsEmpty ? stored
-        : stored.Length < LargeRecordBytes ? Decrypt(key, stored, ref buffer)
+        : stored.Length < LargeRecordBytes ? Decrypt(key, stored, ref buffer, room)
         : DecryptLarge(key, stored);
 
     /// <summary>A value of a small bucket; null if there is none.</summary>
@@ -97,12 +99,12 @@ public sealed class DatabaseFormat
         return pairs;
     }
 
-    private Span<byte> Decrypt(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> stored, scoped ref byte[]? buffer)
+    private Span<byte> Decrypt(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> stored, scoped ref byte[]? buffer, Span<byte> room)
     {
         int bytes = RecordBytes(stored.Length);
-        if (buffer is null || buffer.Length < bytes)
-            buffer = GC.AllocateUninitializedArray<byte>(bytes);
-        Span<byte> plain = buffer.AsSpan(0, bytes);
+        if (room.IsEmpty || room.Length < bytes)
+            room = buffer = buffer?.Length >= bytes ? buffer : GC.AllocateUninitializedArray<byte>(bytes);
+        Span<byte> plain = room[..bytes];
         return _records!.TryDecrypt(stored, key, plain) ? plain : throw Damaged($"revision {RevisionKey.Parse(key, out _).Main}");
     }
 
@@ -113,7 +115,7 @@ public sealed class DatabaseFormat
         if (slot is { } known && known.Revision == revision && known.Plain.TryGetTarget(out byte[]? plain))
             return plain;
         byte[]? fresh = null;
-        Decrypt(key, stored, ref fresh);
+        Decrypt(key, stored, ref fresh, room: default);
         slot = new LargeRecord(revision, new WeakReference<byte[]>(fresh!));
         return fresh!;
     }

@@ -11,6 +11,9 @@ internal ref struct BlockWriter(IBufferWriter<byte> output)
 
     public long BytesWritten { get; private set; }
 
+    /// <summary>What is left of the present block. Bytes that are made at its beginning are not copied by <see cref="Write"/>.</summary>
+    public readonly Span<byte> Room => _block[_used..];
+
     /// <summary>Bytes in one piece; the caller fills all of them before the next call.</summary>
     public Span<byte> Take(int bytes)
     {

@@ -103,6 +103,8 @@ internal sealed class RangeRecords(BackendView view, KeyList? keys, int field) :
         {
             if (_next % RecordFinder.PrefetchedRecords == 0 && _writtenBytes == 0)
                 PrefetchNext();
+            if (_next + 1 < _count && _places[_next + 1] is { Batch: RecordPlace.InPages } following)
+                _view.Pages.Transaction.PrefetchInMemory(following.InPage);
             if (_isKeysOnly)
                 RangeQuery.WriteWithoutValue(WholeRecordAt(_places[_next], ref buffer), field, ref writer);
             else if (!WritePart(_places[_next], ref buffer, wantedBytes, ref writer))
@@ -185,10 +187,9 @@ internal sealed class RangeRecords(BackendView view, KeyList? keys, int field) :
     private bool WritePart(in RecordPlace place, scoped ref byte[]? buffer, long maxBytes, ref BlockWriter writer)
     {
         int bytes = (int)Math.Min(place.Bytes - _writtenBytes, maxBytes);
-        ReadOnlySpan<byte> part = PartAt(place, _writtenBytes, bytes, ref buffer);
         if (_writtenBytes == 0)
             RangeQuery.WriteRecordHead(place.Bytes, field, ref writer);
-        writer.Write(part);
+        writer.Write(PartAt(place, _writtenBytes, bytes, ref buffer, bytes == place.Bytes ? writer.Room : default));
         _writtenBytes = _writtenBytes + bytes < place.Bytes ? _writtenBytes + bytes : 0;
         return _writtenBytes == 0;
     }
@@ -224,15 +225,15 @@ internal sealed class RangeRecords(BackendView view, KeyList? keys, int field) :
 
     /// <summary>Reads and verifies a part of a record. Only a small response, which is written at once, relies on the check that was made
     /// when its records were located. While a response waits, its pages may leave the cache and come back damaged.</summary>
-    private ReadOnlySpan<byte> PartAt(scoped in RecordPlace place, int start, int bytes, scoped ref byte[]? buffer)
+    private ReadOnlySpan<byte> PartAt(scoped in RecordPlace place, int start, int bytes, scoped ref byte[]? buffer, Span<byte> room = default)
     {
         if (place.Batch == IsKept)
             return _kept![place.Index].AsSpan(start, bytes);
         if (place.Batch >= 0 || (!_waitsForClient && Bytes <= VerifiedAheadBytes))
-            return _view.RecordAt(place, ref buffer).Slice(start, bytes);
+            return _view.RecordAt(place, ref buffer, room).Slice(start, bytes);
         ReadOnlySpan<byte> part = place.Batch == IsUncommitted
             ? _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place)).Slice(start, bytes)
-            : _view.Pages.PartAt(place.InPage, start, bytes, ref buffer);
+            : _view.Pages.PartAt(place.InPage, start, bytes, ref buffer, room);
         // This comes after the check, because the blocks of a record match their checksums again once it is in quarantine.
         if (_view.Pages.Format.EverQuarantined is not null)
             _view.Admit(RevisionAt(place));

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Records;
 using Etcd.Api.Sharing;
@@ -6,6 +7,7 @@ using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -135,12 +137,24 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
             return failure;
         var response = new LeaseTimeToLiveResponse { Header = headers.Create(), ID = request.ID, TTL = -1 };
         if (found is { } lease)
-        {
             (response.TTL, response.GrantedTTL) = (lease.RemainingSeconds, lease.GrantedSeconds);
-            response.Keys.AddRange(lease.Keys.Select(static key => UnsafeByteOperations.UnsafeWrap(key)));
-        }
-        call.WriteMessage(response);
+        WriteWithKeys(call, response, found?.Keys ?? []);
         return GrpcStatus.Ok;
+    }
+
+    /// <summary>Appends the keys, which are the last field, without the object that protobuf's message needs for each.</summary>
+    private static void WriteWithKeys(ServerCall call, LeaseTimeToLiveResponse response, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    {
+        const int Field = LeaseTimeToLiveResponse.KeysFieldNumber;
+        int keyBytes = keys.Sum(static key => WireWriter.BytesFieldSize(Field, key.Length));
+        IBufferWriter<byte> output = call.StartMessage(response.CalculateSize() + keyBytes);
+        response.WriteTo(output);
+        foreach (ReadOnlyMemory<byte> key in keys)
+        {
+            var writer = new WireWriter(output.GetSpan(WireWriter.BytesFieldSize(Field, key.Length)));
+            writer.WriteField(Field, key.Span);
+            output.Advance(writer.BytesWritten);
+        }
     }
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)

@@ -21,7 +21,7 @@ public sealed class ReplicatedList(IMember member)
         get
         {
             AuthView auth = member.Auth.Current;
-            Role? role = auth.Roles.GetValueOrDefault(IssuedList.RoleName);
+            StoredRole? role = auth.Roles.GetValueOrDefault(IssuedList.RoleName);
             Parsed last = _last;
             if (!ReferenceEquals(last.Role, role))
                 _last = last = new Parsed(role, IssuedList.From(LinesIn(auth)));
@@ -78,5 +78,5 @@ public sealed class ReplicatedList(IMember member)
             throw new EtcdException(error);
     }
 
-    private sealed record Parsed(Role? Role, IssuedList List);
+    private sealed record Parsed(StoredRole? Role, IssuedList List);
 }

@@ -138,7 +138,7 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
 
     /// <summary>A range that happens to include the key does not count: a compaction drops the history of everybody's keys.</summary>
     private static bool HasCompactionKey(AuthView view, Identity who) => view.Users.TryGetValue(who.UserName, out var user)
-        && user.Roles.Any(name => view.Roles.TryGetValue(name, out Role? role) && role.KeyPermission.Any(static granted =>
+        && user.Roles.Any(name => view.Roles.TryGetValue(name, out StoredRole? role) && role.KeyPermission.Any(static granted =>
             granted is { RangeEnd.IsEmpty: true, PermType: Permission.Types.Type.Write or Permission.Types.Type.Readwrite }
             && granted.Key.Span.SequenceEqual("compact_rev_key"u8)));
 

@@ -48,7 +48,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Listing("UserGet", Verbs.UserGet, RequestKind.AuthUserGet, rights.User, static (call, view) =>
             view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
         Listing("RoleGet", Verbs.RoleGet, RequestKind.AuthRoleGet, rights.User, static (call, view) =>
-            view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.CalculateSize() ?? 0),
+            view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.EncodedBytes ?? 0),
         Listing("UserList", Verbs.UserList, RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
         Listing("RoleList", Verbs.RoleList, RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
         Replicated("UserDelete", Verbs.UserDelete, RequestKind.AuthUserDelete),

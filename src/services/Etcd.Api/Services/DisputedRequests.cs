@@ -43,12 +43,12 @@ internal sealed class DisputedRequests(IMember member)
     {
         if (AuthStore.Validate(request.Perm) is { } malformed)
             return malformed;
-        if (member.Auth.Current.Roles.GetValueOrDefault(request.Name) is not { KeyPermission: { Count: > MaxStablySorted } present })
+        if (member.Auth.Current.Roles.GetValueOrDefault(request.Name) is not { KeyPermission.Count: > MaxStablySorted } role)
             return null;
-        Permission[] alike = [.. present.Where(each => each.Key == request.Perm.Key)];
+        IReadOnlyList<Permission> alike = role.PermissionsAt(request.Perm.Key);
         bool takesRight = request.Perm.PermType != Permission.Types.Type.Readwrite
             && alike.Any(each => each.RangeEnd == request.Perm.RangeEnd && each.PermType != request.Perm.PermType);
         bool mayHaveGo = member.MayHaveGoBefore(ClusterVersion.V37) || member.HasGoMember;
-        return alike.Length > 1 && takesRight && mayHaveGo ? s_ambiguousGrant : null;
+        return alike.Count > 1 && takesRight && mayHaveGo ? s_ambiguousGrant : null;
     }
 }

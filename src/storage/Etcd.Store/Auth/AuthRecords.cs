@@ -25,7 +25,8 @@ internal static class AuthRecords
                 enabled: backend.Get(Bucket.Auth, s_enabledKey) is { Length: 1 } enabled && enabled.Span[0] == 1,
                 revision: backend.Get(Bucket.Auth, s_revisionKey) is { Length: 8 } revision ? BinaryPrimitives.ReadUInt64BigEndian(revision.Span) : 0,
                 users: view.Users.AddRange(ReadByName(backend, Bucket.AuthUsers, "user", User.Parser, static user => user.Name)),
-                roles: view.Roles.AddRange(ReadByName(backend, Bucket.AuthRoles, "role", Role.Parser, static role => role.Name)));
+                roles: view.Roles.AddRange(ReadByName(backend, Bucket.AuthRoles, "role", Role.Parser, static role => role.Name)
+                    .Select(static role => KeyValuePair.Create(role.Key, new StoredRole(role.Value.Name, role.Value.KeyPermission)))));
         }
         catch (InvalidProtocolBufferException e)
         {
@@ -45,11 +46,11 @@ internal static class AuthRecords
 
     public static void Store(IBackend backend, User user) => backend.Put(Bucket.AuthUsers, user.Name.Memory, user.ToByteArray());
 
-    public static void Store(IBackend backend, Role role) => backend.Put(Bucket.AuthRoles, role.Name.Memory, role.ToByteArray());
+    public static void Store(IBackend backend, StoredRole role) => backend.Put(Bucket.AuthRoles, role.Name.Memory, new RoleRecord(role).Memory);
 
     public static void Delete(IBackend backend, User user) => backend.Delete(Bucket.AuthUsers, user.Name.Memory);
 
-    public static void Delete(IBackend backend, Role role) => backend.Delete(Bucket.AuthRoles, role.Name.Memory);
+    public static void Delete(IBackend backend, StoredRole role) => backend.Delete(Bucket.AuthRoles, role.Name.Memory);
 
     private static Dictionary<string, T> ReadByName<T>(
         IBackend backend, Bucket bucket, string kind, MessageParser<T> parser, Func<T, ByteString> nameOf)

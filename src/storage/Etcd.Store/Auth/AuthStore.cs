@@ -27,6 +27,7 @@ public sealed class AuthStore
     private readonly IAuthTokens _tokens;
     private readonly int _bcryptCost;
     private volatile AuthView _current;
+    private RoleHolders _holders = new([]);
     private bool _isRevisionStored;
 
     /// <summary>Reads users, roles and the switch from the database.</summary>
@@ -69,6 +70,7 @@ public sealed class AuthStore
     {
         AuthView stored = AuthRecords.Load(_backend);
         Bytes = stored.Users.Values.Sum(BytesOf) + stored.Roles.Values.Sum(BytesOf);
+        _holders = new RoleHolders(stored.Users);
         _isRevisionStored = stored.Revision > 0;
         return (_isRevisionStored ? stored : stored.With(revision: 1)).AsLoaded();
     }
@@ -143,6 +145,8 @@ public sealed class AuthStore
             return EtcdError.UserNotFound;
         AuthRecords.Delete(_backend, user);
         Bytes -= BytesOf(user);
+        foreach (string role in user.Roles)
+            _holders.Remove(role, name);
         _tokens.InvalidateUser(name);
         Commit(_current.WithUser(name, user: null));
         return null;
@@ -173,6 +177,7 @@ public sealed class AuthStore
             return EtcdError.RoleNotFound;
         if (user.Roles.Contains(roleName))
             return null;
+        _holders.Add(roleName, userName);
         CommitUser(WithRoles(user, user.Roles.Append(roleName).Order(GoStringComparer.Instance)));
         return null;
     }
@@ -185,6 +190,7 @@ public sealed class AuthStore
             return EtcdError.UserNotFound;
         if (!user.Roles.Contains(roleName))
             return EtcdError.RoleNotGranted;
+        _holders.Remove(roleName, userName);
         CommitUser(WithRoles(user, user.Roles.Where(role => role != roleName)));
         return null;
     }
@@ -197,7 +203,7 @@ public sealed class AuthStore
             return invalid;
         if (_current.Roles.ContainsKey(name))
             return EtcdError.RoleAlreadyExists;
-        CommitRole(new Role { Name = ByteString.CopyFromUtf8(name) });
+        CommitRole(new StoredRole(ByteString.CopyFromUtf8(name), []));
         return null;
     }
 
@@ -205,17 +211,19 @@ public sealed class AuthStore
     {
         if (_current.Enabled && name == AuthView.Root)
             return EtcdError.InvalidAuthManagement;
-        if (!_current.Roles.TryGetValue(name, out Role? role))
+        if (!_current.Roles.TryGetValue(name, out StoredRole? role))
             return EtcdError.RoleNotFound;
         AuthRecords.Delete(_backend, role);
         Bytes -= BytesOf(role);
-        AuthView next = _current.With(roles: _current.Roles.Remove(name));
-        foreach (User user in _current.Users.Values.Where(user => user.Roles.Contains(name)))
+        AuthView next = _current.WithRole(name, role: null);
+        foreach (string holder in _holders.Of(name))
         {
+            _holders.Remove(name, holder);
+            User user = _current.Users[holder];
             User without = WithRoles(user, user.Roles.Where(other => other != name));
             AuthRecords.Store(_backend, without);
             Bytes += BytesOf(without) - BytesOf(user);
-            next = next.With(users: next.Users.SetItem(without.Name.ToStringUtf8(), without));
+            next = next.With(users: next.Users.SetItem(holder, without));
         }
         Commit(next);
         return null;
@@ -225,7 +233,7 @@ public sealed class AuthStore
     public EtcdError? GetRole(string name, out IReadOnlyList<Permission> permissions)
     {
         permissions = [];
-        if (!_current.Roles.TryGetValue(name, out Role? role))
+        if (!_current.Roles.TryGetValue(name, out StoredRole? role))
             return EtcdError.RoleNotFound;
         // Compat: from 3.6 on, role root shows the right to everything, although none is stored.
         permissions = name == AuthView.Root
@@ -247,35 +255,18 @@ public sealed class AuthStore
         EtcdError? malformed = Validate(permission);
         if (permission is null || malformed is not null)
             return malformed;
-        if (!_current.Roles.TryGetValue(roleName, out Role? role))
+        if (!_current.Roles.TryGetValue(roleName, out StoredRole? role))
             return EtcdError.RoleNotFound;
-        role = role.Clone();
-        int at = 0;
-        while (at < role.KeyPermission.Count && role.KeyPermission[at].Key.Span.SequenceCompareTo(permission.Key.Span) < 0)
-            at++;
-        // Compat: only the first of several ranges with this key can be the one that is replaced. Another one that is
-        // equal to the new range stays, so that both count; members must agree on that.
-        if (at < role.KeyPermission.Count && IsSameRange(role.KeyPermission[at], permission.Key, permission.RangeEnd))
-        {
-            role.KeyPermission[at].PermType = permission.PermType;
-        }
-        else
-        {
-            while (at < role.KeyPermission.Count && role.KeyPermission[at].Key == permission.Key)
-                at++;
-            role.KeyPermission.Insert(at, new Permission { PermType = permission.PermType, Key = permission.Key, RangeEnd = permission.RangeEnd });
-        }
-        CommitRole(role);
+        CommitRole(role.Grant(permission));
         return null;
     }
 
     public EtcdError? RevokePermission(string roleName, ByteString key, ByteString rangeEnd)
     {
-        if (!_current.Roles.TryGetValue(roleName, out Role? role))
+        if (!_current.Roles.TryGetValue(roleName, out StoredRole? role))
             return EtcdError.RoleNotFound;
-        var without = new Role { Name = role.Name };
-        without.KeyPermission.AddRange(role.KeyPermission.Where(permission => !IsSameRange(permission, key, rangeEnd)));
-        if (without.KeyPermission.Count == role.KeyPermission.Count)
+        StoredRole without = role.Revoke(key, rangeEnd);
+        if (without == role)
             return EtcdError.PermissionNotGranted;
         CommitRole(without);
         return null;
@@ -305,13 +296,12 @@ public sealed class AuthStore
         return changed;
     }
 
-    private static bool IsSameRange(Permission permission, ByteString key, ByteString rangeEnd) =>
-        permission.Key == key && permission.RangeEnd == rangeEnd;
-
     private static bool IsValidRange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         !key.IsEmpty && (rangeEnd.IsEmpty || rangeEnd.SequenceEqual("\0"u8) || key.SequenceCompareTo(rangeEnd) < 0);
 
-    private static long BytesOf(IMessage? record) => record is null ? 0 : RecordBytes + (RecordCopies * record.CalculateSize());
+    private static long BytesOf(User? user) => user is null ? 0 : RecordBytes + (RecordCopies * user.CalculateSize());
+
+    private static long BytesOf(StoredRole? role) => role is null ? 0 : RecordBytes + (RecordCopies * role.EncodedBytes);
 
     private void CommitUser(User user)
     {
@@ -321,12 +311,12 @@ public sealed class AuthStore
         Commit(_current.WithUser(name, user));
     }
 
-    private void CommitRole(Role role)
+    private void CommitRole(StoredRole role)
     {
         AuthRecords.Store(_backend, role);
         string name = role.Name.ToStringUtf8();
         Bytes += BytesOf(role) - BytesOf(_current.Roles.GetValueOrDefault(name));
-        Commit(_current.With(roles: _current.Roles.SetItem(name, role)));
+        Commit(_current.WithRole(name, role));
     }
 
     private void Commit(AuthView next)

@@ -18,15 +18,19 @@ public sealed class AuthView
 
     internal const string Root = "root";
 
-    // Filled on demand: merging a user's ranges costs more than one check, and most users never ask at this revision.
-    private readonly ConcurrentDictionary<string, UserRights> _rights = new(StringComparer.Ordinal);
-
-    internal AuthView(bool enabled, ulong revision, ImmutableSortedDictionary<string, User> users, ImmutableSortedDictionary<string, Role> roles)
+    /// <param name="earlier">The view that this one is a change of.</param>
+    private AuthView(
+        bool enabled, ulong revision, ImmutableSortedDictionary<string, User> users, ImmutableSortedDictionary<string, StoredRole> roles,
+        AuthView? earlier = null)
     {
         Enabled = enabled;
         Revision = revision;
         Users = users;
         Roles = roles;
+        RoleNames = earlier?.RoleNames ?? roles.Keys.ToImmutableSortedSet(GoStringComparer.Instance);
+        Rights = earlier?.Rights ?? new(StringComparer.Ordinal);
+        LoadedAt = earlier?.LoadedAt ?? revision;
+        PasswordsSetAt = earlier?.PasswordsSetAt ?? [];
     }
 
     public bool Enabled { get; }
@@ -37,20 +41,35 @@ public sealed class AuthView
     /// <summary>By name in byte-wise order. The messages are shared: do not change them.</summary>
     public ImmutableSortedDictionary<string, User> Users { get; }
 
-    /// <summary>By name in byte-wise order. The messages are shared: do not change them.</summary>
-    public ImmutableSortedDictionary<string, Role> Roles { get; }
+    /// <summary>By name in byte-wise order.</summary>
+    public ImmutableSortedDictionary<string, StoredRole> Roles { get; }
+
+    /// <summary>The keys of <see cref="Roles"/>, in a collection that can be searched for a prefix.</summary>
+    private ImmutableSortedSet<string> RoleNames { get; init; }
+
+    /// <summary>Filled on demand, and shared with later views: merging a user's ranges costs more than one check, and a change leaves most
+    /// users as they are.</summary>
+    private ConcurrentDictionary<string, UserRights> Rights { get; }
 
     /// <summary>The revision at which this member has read its users from the database. It does not know what changed before.</summary>
-    private ulong LoadedAt { get; init; }
+    private ulong LoadedAt { get; }
 
     /// <summary>The revision that has stored each user's password hash, if that came after <see cref="LoadedAt"/>.</summary>
-    private ImmutableDictionary<string, ulong> PasswordsSetAt { get; init; } = [];
+    private ImmutableDictionary<string, ulong> PasswordsSetAt { get; init; }
 
     internal static AuthView Empty { get; } = new(
         enabled: false,
         revision: 0,
         ImmutableSortedDictionary.Create<string, User>(GoStringComparer.Instance),
-        ImmutableSortedDictionary.Create<string, Role>(GoStringComparer.Instance));
+        ImmutableSortedDictionary.Create<string, StoredRole>(GoStringComparer.Instance));
+
+    /// <summary>The names of the roles that begin with a prefix, in byte-wise order.</summary>
+    public IEnumerable<string> RolesStartingWith(string prefix)
+    {
+        int found = RoleNames.IndexOf(prefix);
+        for (int i = found < 0 ? ~found : found; i < RoleNames.Count && RoleNames[i].StartsWith(prefix, StringComparison.Ordinal); i++)
+            yield return RoleNames[i];
+    }
 
     /// <summary>May the caller read the key, or every key of the range?</summary>
     /// <param name="rangeEnd">Empty: the key alone; a lone zero byte: from the key on.</param>
@@ -131,24 +150,31 @@ public sealed class AuthView
         return Bcrypt.Verify(user.Password.Span, password) ? null : EtcdError.AuthFailed;
     }
 
-    internal AuthView With(bool? enabled = null, ulong? revision = null, ImmutableSortedDictionary<string, User>? users = null, ImmutableSortedDictionary<string, Role>? roles = null) =>
-        new(enabled ?? Enabled, revision ?? Revision, users ?? Users, roles ?? Roles)
-        {
-            LoadedAt = LoadedAt,
-            PasswordsSetAt = PasswordsSetAt,
-        };
+    internal AuthView With(
+        bool? enabled = null, ulong? revision = null, ImmutableSortedDictionary<string, User>? users = null,
+        ImmutableSortedDictionary<string, StoredRole>? roles = null) =>
+        new(enabled ?? Enabled, revision ?? Revision, users ?? Users, roles ?? Roles, this);
 
-    /// <summary>Marks a view that comes from the database.</summary>
-    internal AuthView AsLoaded() => new(Enabled, Revision, Users, Roles) { LoadedAt = Revision };
+    /// <summary>Marks a view that comes from the database. It shares nothing with earlier views.</summary>
+    internal AuthView AsLoaded() => new(Enabled, Revision, Users, Roles);
 
     /// <summary>Adds, replaces or removes a user, for the next revision.</summary>
-    internal AuthView WithUser(string name, User? user) =>
-        new(Enabled, Revision, user is null ? Users.Remove(name) : Users.SetItem(name, user), Roles)
+    internal AuthView WithUser(string name, User? user)
+    {
+        Rights.TryRemove(name, out _);
+        return new(Enabled, Revision, user is null ? Users.Remove(name) : Users.SetItem(name, user), Roles, this)
         {
-            LoadedAt = LoadedAt,
             PasswordsSetAt = user is null ? PasswordsSetAt.Remove(name)
                 : user.Password == PasswordHashOf(name) ? PasswordsSetAt
                 : PasswordsSetAt.SetItem(name, Revision + 1),
+        };
+    }
+
+    /// <summary>Adds, replaces or removes a role, for the next revision.</summary>
+    internal AuthView WithRole(string name, StoredRole? role) =>
+        new(Enabled, Revision, Users, role is null ? Roles.Remove(name) : Roles.SetItem(name, role), this)
+        {
+            RoleNames = role is null ? RoleNames.Remove(name) : RoleNames.Add(name),
         };
 
     internal static bool HasRootRole(User user) => user.Roles.Contains(Root);
@@ -171,28 +197,33 @@ public sealed class AuthView
         return rights.IsRoot || (write ? rights.Write : rights.Read).Contains(key, rangeEnd) ? null : EtcdError.PermissionDenied;
     }
 
-    private UserRights? RightsOf(string userName) => _rights.TryGetValue(userName, out UserRights? rights) ? rights
-        : Users.TryGetValue(userName, out User? user) ? _rights.GetOrAdd(userName, Merge(user)) : null;
+    private UserRights? RightsOf(string userName)
+    {
+        if (Rights.TryGetValue(userName, out UserRights? known) && known.Revision == Revision)
+            return known;
+        if (!Users.TryGetValue(userName, out User? user))
+            return null;
+        StoredRole?[] roles = [.. user.Roles.Select(role => Roles.GetValueOrDefault(role))];
+        bool isUnchanged = known is not null && ReferenceEquals(known.User, user) && known.Roles.SequenceEqual(roles);
+        return Rights[userName] = isUnchanged ? known! with { Revision = Revision } : Merge(user, roles);
+    }
 
-    private UserRights Merge(User user)
+    private UserRights Merge(User user, StoredRole?[] roles)
     {
         List<(byte[] Key, byte[] RangeEnd)> read = [];
         List<(byte[] Key, byte[] RangeEnd)> write = [];
-        foreach (string roleName in user.Roles)
+        foreach (Permission permission in roles.SelectMany(static role => role?.KeyPermission ?? []))
         {
-            if (!Roles.TryGetValue(roleName, out Role? role))
-                continue;
-            foreach (Permission permission in role.KeyPermission)
-            {
-                (byte[], byte[]) range = (permission.Key.ToByteArray(), permission.RangeEnd.ToByteArray());
-                if (permission.PermType is Permission.Types.Type.Read or Permission.Types.Type.Readwrite)
-                    read.Add(range);
-                if (permission.PermType is Permission.Types.Type.Write or Permission.Types.Type.Readwrite)
-                    write.Add(range);
-            }
+            (byte[], byte[]) range = (permission.Key.ToByteArray(), permission.RangeEnd.ToByteArray());
+            if (permission.PermType is Permission.Types.Type.Read or Permission.Types.Type.Readwrite)
+                read.Add(range);
+            if (permission.PermType is Permission.Types.Type.Write or Permission.Types.Type.Readwrite)
+                write.Add(range);
         }
-        return new UserRights(HasRootRole(user), new KeyRanges(read), new KeyRanges(write));
+        return new UserRights(Revision, user, roles, HasRootRole(user), new KeyRanges(read), new KeyRanges(write));
     }
 
-    private sealed record UserRights(bool IsRoot, KeyRanges Read, KeyRanges Write);
+    /// <summary>The merged ranges of a user, with the user and the roles that they come from.</summary>
+    /// <param name="Revision">Of the last view that has used them.</param>
+    private sealed record UserRights(ulong Revision, User User, StoredRole?[] Roles, bool IsRoot, KeyRanges Read, KeyRanges Write);
 }

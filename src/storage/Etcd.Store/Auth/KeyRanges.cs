@@ -29,6 +29,8 @@ internal sealed class KeyRanges
 
     public static KeyRanges None { get; } = new([]);
 
+    public bool IsEmpty => _begins.Length == 0;
+
     /// <param name="end">The end of the merged range that holds the key; null if it has no end.</param>
     public bool Contains(ReadOnlySpan<byte> key, out byte[]? end)
     {

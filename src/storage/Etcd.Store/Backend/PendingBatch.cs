@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Etcd.Store.Backend;
 
 /// <summary>Writes that will be committed together. The apply thread fills it; readers look into it at any time.</summary>
@@ -19,7 +21,7 @@ internal sealed class PendingBatch
     /// <summary>Puts and deletes so far.</summary>
     public int Operations { get; private set; }
 
-    /// <summary>Bytes of the values so far.</summary>
+    /// <summary>Bytes of the values so far, without those that were replaced.</summary>
     public long Bytes { get; private set; }
 
     public bool HasOnlyKeysAndLeases { get; private set; } = true;
@@ -37,10 +39,11 @@ internal sealed class PendingBatch
         lock (_lock)
         {
             var changes = _changes[(int)bucket] ??= new Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>(ByteComparer.Instance);
-            changes[key] = value;
+            ref ReadOnlyMemory<byte>? pending = ref CollectionsMarshal.GetValueRefOrAddDefault(changes, key, out bool replaces);
+            Bytes += (value?.Length ?? 0) + (replaces ? -(pending?.Length ?? 0) : key.Length);
+            pending = value;
         }
         Operations++;
-        Bytes += key.Length + (value?.Length ?? 0);
         HasOnlyKeysAndLeases &= bucket == Bucket.Lease;
     }
 

@@ -8,7 +8,6 @@ namespace Etcd.Store.Sharing;
 internal sealed class Territories
 {
     private readonly Dictionary<string, List<Territory>> _ofUser = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _applications = new(StringComparer.Ordinal);
 
     public Territories(AuthView view)
     {
@@ -17,10 +16,7 @@ internal sealed class Territories
         foreach (string user in view.Users.Keys.Where(user => !view.HasRole(user, AuthView.Root)))
         {
             var identity = new Identity(user, view.Revision);
-            int before = ranges.Count;
             ranges.AddRange(view.RangesOf(identity, write: true).Within([0], [0]).Select(range => (range.Key, range.RangeEnd, user)));
-            if (ranges.Count > before || view.ReadableParts(identity, [0], [0]).Count > 0)
-                _applications.Add(user);
         }
         // A range comes before those inside it.
         ranges.Sort(static (left, right) =>
@@ -39,9 +35,6 @@ internal sealed class Territories
     public IEnumerable<string> Writers => _ofUser.Keys;
 
     public IReadOnlyList<Territory> Of(string user) => _ofUser.TryGetValue(user, out List<Territory>? own) ? own : [];
-
-    /// <summary>Whether another user may read or write some key.</summary>
-    public bool HasApplicationBesides(string user) => _applications.Count > (_applications.Contains(user) ? 1 : 0);
 
     /// <summary>Whether the user may write the key, and it belongs to a narrower range of another user.</summary>
     public bool IsGuestAt(string user, byte[] key) => Of(user).Any(own => own.Inner.Any(inner => inner.Contains(key)));

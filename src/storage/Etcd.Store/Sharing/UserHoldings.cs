@@ -13,6 +13,7 @@ public sealed class UserHoldings
     private readonly AuthStore _auth;
     private volatile ConcurrentDictionary<string, Author> _authors = new(StringComparer.Ordinal);
     private volatile Territories? _territories;
+    private volatile Applications? _applications;
 
     public UserHoldings(MvccStore store, AuthStore auth)
     {
@@ -30,7 +31,7 @@ public sealed class UserHoldings
         if (_auth.Current is not { Enabled: true } view || view.HasRole(user, AuthView.Root) || !view.Users.ContainsKey(user))
             return false;
         // An application with the role root shows only by its writes. The user named root is the operator.
-        return Current.HasApplicationBesides(user)
+        return HasApplicationBesides(user, view)
             || _authors.Any(each => each.Key != AuthView.Root && each.Value.HasWritten && view.HasRole(each.Key, AuthView.Root));
     }
 
@@ -87,4 +88,20 @@ public sealed class UserHoldings
         }
         _authors = authors;
     }
+
+    /// <summary>Whether another user may read or write some key. Each write asks, so a change must not make it read all users.</summary>
+    private bool HasApplicationBesides(string user, AuthView view)
+    {
+        if (_applications is not { } known || !ReferenceEquals(known.View, view))
+        {
+            IEnumerable<string> candidates = (_applications?.FirstTwo ?? []).Concat(view.Users.Keys);
+            _applications = known = new Applications(view, [.. candidates.Where(IsApplication).Distinct(StringComparer.Ordinal).Take(2)]);
+        }
+        return known.FirstTwo is [_, _] || (known.FirstTwo is [var only] && only != user);
+
+        bool IsApplication(string name) => !view.HasRole(name, AuthView.Root) && new Identity(name, view.Revision) is var identity
+            && !(view.RangesOf(identity, write: true).IsEmpty && view.RangesOf(identity, write: false).IsEmpty);
+    }
+
+    private sealed record Applications(AuthView View, string[] FirstTwo);
 }

@@ -43,6 +43,33 @@ public sealed class AuthStoreTests
     }
 
     [Fact]
+    public void DeleteRole_TakesItFromItsPresentHoldersOnly()
+    {
+        _auth.AddRole("r");
+        _auth.AddRole("r\0");
+        foreach (string user in (string[])["before", "deleted", "revoked"])
+            Assert.Null(AddUser(user) ?? _auth.GrantRole(user, "r") ?? _auth.GrantRole(user, "r\0"));
+        _auth.Reload();
+        Assert.Null(AddUser("after") ?? _auth.GrantRole("after", "r") ?? _auth.DeleteUser("deleted") ?? _auth.RevokeRole("revoked", "r"));
+
+        Assert.Null(_auth.DeleteRole("r"));
+
+        Assert.Equal(["after:", "before:r\0", "revoked:r\0"], _auth.Current.Users.Select(static user => $"{user.Key}:{string.Concat(user.Value.Roles)}"));
+    }
+
+    [Fact]
+    public void RolesStartingWith_FollowsChangesAndReloads()
+    {
+        foreach (string role in (string[])["a", "b", "b1", "b2", "c"])
+            _auth.AddRole(role);
+        _auth.Reload();
+        Assert.Null(_auth.DeleteRole("b1") ?? _auth.AddRole("b3"));
+
+        Assert.Equal(["b", "b2", "b3"], _auth.Current.RolesStartingWith("b"));
+        Assert.Empty(_auth.Current.RolesStartingWith("b1"));
+    }
+
+    [Fact]
     public void AddUser_ClearTextOfOldLogs_IsHashedWithTheGivenSalt()
     {
         Assert.Null(AddUser("bob", password: "bobpw"));
@@ -301,7 +328,9 @@ public sealed class AuthStoreTests
         Assert.True(again.Current.Enabled);
         Assert.Equal(_auth.Current.Revision, again.Current.Revision);
         Assert.Equal(_auth.Current.Users, again.Current.Users);
-        Assert.Equal(_auth.Current.Roles, again.Current.Roles);
+        Assert.Equal(
+            _auth.Current.Roles.Select(static role => (role.Key, role.Value.ToMessage())),
+            again.Current.Roles.Select(static role => (role.Key, role.Value.ToMessage())));
     }
 
     [Fact]

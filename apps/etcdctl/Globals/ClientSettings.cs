@@ -69,7 +69,12 @@ internal sealed record ClientSettings
     }
 
     /// <exception cref="ExitException">An endpoint is not an address, a certificate cannot be read.</exception>
-    public EtcdClient Create(Terminal terminal) => Create(terminal, Endpoints, Tls.Load());
+    public EtcdClient Create(Terminal terminal)
+    {
+        if (Tls.IsUsed && terminal.IsConsole)
+            WarmUp.Start();
+        return Create(terminal, Endpoints, Tls.Load());
+    }
 
     /// <summary>The proxy of <c>HTTPS_PROXY</c>, which Go's gRPC uses for every endpoint; null if the variable is not set.</summary>
     public static IWebProxy? ProxyOf(Terminal terminal) =>

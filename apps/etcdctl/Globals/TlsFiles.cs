@@ -23,6 +23,10 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     /// <summary>The flags that errors name.</summary>
     public (string Cert, string Key, string CaCert) Flags { get; init; } = ("--cert", "--key", "--cacert");
 
+    /// <summary>Whether endpoints without a scheme get TLS.</summary>
+    public bool IsUsed =>
+        Cert.Length > 0 || Key.Length > 0 || CaCert.Length > 0 || ServerName.Length > 0 || !IsInsecureTransport || SkipsVerification;
+
     /// <exception cref="ExitException">A flag is set to an empty name.</exception>
     public static TlsFiles From(FlagSet flags)
     {
@@ -45,8 +49,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     /// <exception cref="ExitException">A file is missing or is not a certificate.</exception>
     public SslClientAuthenticationOptions? Load()
     {
-        bool hasFiles = Cert.Length > 0 || Key.Length > 0 || CaCert.Length > 0 || ServerName.Length > 0;
-        if (!hasFiles && IsInsecureTransport && !SkipsVerification)
+        if (!IsUsed)
             return null;
         if ((Cert.Length > 0) != (Key.Length > 0))
             throw Invocation.BadArguments($"KeyFile and CertFile must both be present[key: {Key}, cert: {Cert}]");

@@ -55,7 +55,7 @@ public sealed class Command<TRun>
 
     public IReadOnlyList<Command<TRun>> Children => _children;
 
-    public string Name => Use.Split(' ', 2)[0];
+    public string Name => field ??= Use.Split(' ', 2)[0];
 
     public Command<TRun> Root => Parent is null ? this : Parent.Root;
 

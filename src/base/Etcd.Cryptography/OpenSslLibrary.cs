@@ -45,7 +45,7 @@ public static partial class OpenSslLibrary
         : null;
 
     /// <summary>What the machine demands of keys in TLS: 2 is 112 bits, 3 is 128, and 4 is 192. 0 without OpenSSL.</summary>
-    internal static int SecurityLevel => s_securityLevel.Value;
+    public static int SecurityLevel => s_securityLevel.Value;
 
     private static bool HasOnlyVersion4 => !IsPresent && NativeLibrary.TryLoad("libssl.so.4", out _);
 

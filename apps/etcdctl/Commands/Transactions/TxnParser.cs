@@ -7,6 +7,9 @@ namespace Etcdctl.Commands.Transactions;
 /// <summary>Reads the lines of a transaction: <c>mod("key") &gt; "5"</c>, <c>put key value</c>, …</summary>
 internal static class TxnParser
 {
+    // It only finds a line's command by its name. Flags keep their values, so each line gets new ones.
+    private static readonly Command s_root = new Command { Use = "txn", Short = "" }.Add(Named("get"), Named("put"), Named("del"));
+
     /// <summary>The quote inside which a comparison ends; null if it ends outside of quotes.</summary>
     public static char? OpenQuote(string line)
     {
@@ -64,28 +67,34 @@ internal static class TxnParser
         List<string> words = WordSplitter.Split(line);
         if (words.Count < 2)
             throw Invalid($"invalid txn compare request: {line}");
-        var root = new Command { Use = "txn", Short = "" };
-        Command get = KvRequests.AddGetFlags(new Command { Use = "get", Short = "" });
-        Command put = KvRequests.AddPutFlags(new Command { Use = "put", Short = "" });
-        Command delete = KvRequests.AddDeleteFlags(new Command { Use = "del", Short = "" });
-        root.Add(get, put, delete);
-        (Command command, List<string> rest) = CommandLine.Find(root, words);
+        (Command command, List<string> rest) = CommandLine.Find(s_root, words);
         try
         {
-            FlagSet flags = command.AllFlags();
+            FlagSet flags = Named(command.Name).Flags;
             flags.Parse(rest);
-            if (command == get)
-                return new RequestOp { RequestRange = KvRequests.Get(flags) };
-            if (command == put)
-                return new RequestOp { RequestPut = KvRequests.Put(flags, Stream.Null) };
-            if (command == delete)
-                return new RequestOp { RequestDeleteRange = KvRequests.Delete(flags, out _) };
+            switch (command.Name)
+            {
+                case "get": return new RequestOp { RequestRange = KvRequests.Get(flags) };
+                case "put": return new RequestOp { RequestPut = KvRequests.Put(flags, Stream.Null) };
+                case "del": return new RequestOp { RequestDeleteRange = KvRequests.Delete(flags, out _) };
+            }
         }
         catch (Exception problem) when (problem is UsageException or HelpRequestedException)
         {
             // The error below is about the whole line.
         }
         throw Invalid($"invalid txn request: {line}");
+    }
+
+    private static Command Named(string name)
+    {
+        var command = new Command { Use = name, Short = "" };
+        return name switch
+        {
+            "get" => KvRequests.AddGetFlags(command),
+            "put" => KvRequests.AddPutFlags(command),
+            _ => KvRequests.AddDeleteFlags(command),
+        };
     }
 
     private static (string Key, string Op, string Value) ParseRest(string line, string target, string rest)

@@ -59,7 +59,7 @@ internal static class DumpLogCommand
         bool isFrom = invocation.Flags.IsChanged("start-index");
         (WalSnapshot start, WalContents log) = Read(directory, isFrom ? from : ulong.MaxValue, invocation.Keys);
         Entry[] entries = [.. log.Entries.Where(entry => entry.Index >= from && entry.Index < end)];
-        EntryText[] shown = [.. entries.Select(static entry => new EntryText(entry)).Where(entry => kinds.Any(entry.Is))];
+        IEnumerable<EntryText> shown = entries.Select(static entry => new EntryText(entry)).Where(entry => kinds.Any(entry.Is));
         ByteWriter output = invocation.Terminal.Out;
         if (isJson)
         {
@@ -74,9 +74,13 @@ internal static class DumpLogCommand
         if (entries.Length > 0)
             output.Write($"lastIndex={entries[^1].Index}\n");
         output.Write("term\t     index\ttype\tdata\n");
+        int count = 0;
         foreach (EntryText entry in shown)
+        {
             output.WriteLine(entry.Line);
-        output.Write($"\nEntry types ({string.Join(',', kinds)}) count is : {shown.Length}\n");
+            count++;
+        }
+        output.Write($"\nEntry types ({string.Join(',', kinds)}) count is : {count}\n");
         if (log.Torn is { } torn)
             invocation.Terminal.Error.Write($"hint: the log ends in a half-written record at byte {torn.Offset} of {torn.Path}; a server cuts it off when it starts\n");
     }

@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcd.Restoring.Offline;
@@ -10,15 +11,15 @@ namespace Etcdutl;
 /// <remarks>Failures of the disk are thrown as <see cref="ExitException"/>.</remarks>
 internal sealed class SnapshotTarget : IDisposable
 {
-    private const int MostParts = 100;
+    private const int MostParts = 100, StepBytes = 1 << 20;
 
     private static readonly RealFileSystem s_files = RealFileSystem.Instance;
 
     private readonly IFile? _part;
     private readonly Stream? _pipe;
     private readonly ByteWriter? _output;
-    private readonly SnapshotChecksum _streamed = new();
-    private long _length;
+    private readonly SnapshotChecksum _checksum = new();
+    private uint _writtenCrc;
     private bool _isKept;
 
     private SnapshotTarget(string path, IFile? part, Stream? pipe, ByteWriter? output) =>
@@ -78,34 +79,36 @@ internal sealed class SnapshotTarget : IDisposable
     {
         try
         {
-            _part?.Write(_length, bytes);
+            _part?.Write(_checksum.Length, bytes);
+            if ((_checksum.Length % StepBytes) + bytes.Length >= StepBytes)
+                _part?.StartSync();
             _output?.Write(bytes);
         }
         catch (IOException problem)
         {
             throw CannotWrite(problem);
         }
-        _length += bytes.Length;
-        if (_part is null)
-            _streamed.Append(bytes);
+        _writtenCrc = Crc32C.Update(_writtenCrc, bytes);
+        _checksum.Append(bytes);
     }
 
-    /// <summary>Makes all that was written durable.</summary>
-    /// <returns>Of a file, as it reads back: Go's etcdctl writes to the same name without a lock.</returns>
+    /// <summary>Makes all that was written durable, and checks that the file still has it.</summary>
     public SnapshotChecksum Flush(CancellationToken cancellationToken)
     {
         try
         {
             _output?.FlushOrExit();
             if (_part is null)
-                return _streamed;
-            _part.SetLength(_length);
+                return _checksum;
+            _part.SetLength(_checksum.Length);
             _part.Sync();
-            var checksum = new SnapshotChecksum();
-            byte[] chunk = new byte[1 << 20];
-            for (int read; (read = _part.Read(checksum.Length, chunk)) > 0; cancellationToken.ThrowIfCancellationRequested())
-                checksum.Append(chunk.AsSpan(0, read));
-            return checksum;
+            // Go's etcdctl writes to the same name without a lock.
+            (long length, uint crc) = (0, 0);
+            byte[] chunk = new byte[StepBytes];
+            for (int read; (read = _part.Read(length, chunk)) > 0; cancellationToken.ThrowIfCancellationRequested())
+                (length, crc) = (length + read, Crc32C.Update(crc, chunk.AsSpan(0, read)));
+            return (length, crc) == (_checksum.Length, _writtenCrc) ? _checksum : throw new ExitException(
+                ExitCode.Interrupted, $"could not write snapshot: {_part.Path} has changed since it was written; is another save running?");
         }
         catch (IOException problem)
         {

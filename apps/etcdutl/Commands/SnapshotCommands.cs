@@ -99,7 +99,7 @@ internal static class SnapshotCommands
         return state?.V2;
     }
 
-    private static Task StatusAsync(Invocation invocation)
+    private static async Task StatusAsync(Invocation invocation)
     {
         if (invocation.Arguments.Count != 1)
             throw CommandRun.BadArguments("snapshot status requires exactly one argument");
@@ -108,17 +108,39 @@ internal static class SnapshotCommands
         if (path != SnapshotFile.Standard && !Path.Exists(path))
             throw new OfflineException($"stat {path}: no such file or directory");
         using BoltDatabase database = invocation.Databases.Read(path, invocation.Terminal.In, out SnapshotChecksum? checksum);
+        // The hash takes longer than all else together, so it begins first.
+        using var end = new CancellationTokenSource();
+        Task<SnapshotChecksum> hashing = checksum is null ? Task.Run(() => ReadChecksum(path, end.Token)) : Task.FromResult(checksum);
+        try
+        {
+            invocation.Print(Describe(Examine(invocation, path, database, hashing)));
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await ((Task)hashing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static DatabaseSummary Examine(Invocation invocation, string path, BoltDatabase database, Task<SnapshotChecksum> hashing)
+    {
         if (database.Check() is { Count: > 0 } faults)
         {
             throw new OfflineException(
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}", "the file is damaged: use another snapshot");
         }
         using BoltReadTransaction transaction = database.BeginRead();
-        CheckAsRestoreDoes(invocation, path, checksum ?? ReadChecksum(path));
-        DatabaseFormat format = DatabaseFormat.Read(transaction, invocation.Keys, path);
-        _ = StoredContent.Read(transaction, format); // A restore reads the members, users and alarms.
-        invocation.Print(Describe(DatabaseSummary.Read(transaction, format)));
-        return Task.CompletedTask;
+        try
+        {
+            DatabaseFormat format = DatabaseFormat.Read(transaction, invocation.Keys, path);
+            _ = StoredContent.Read(transaction, format); // A restore reads the members, users and alarms.
+            return DatabaseSummary.Read(transaction, format);
+        }
+        finally
+        {
+            // A wrong checksum explains any other error, and so takes its place.
+            CheckAsRestoreDoes(invocation, path, hashing.GetAwaiter().GetResult());
+        }
     }
 
     private static Report Describe(DatabaseSummary summary) => new(
@@ -138,9 +160,9 @@ internal static class SnapshotCommands
             SnapshotCopy.RequireChecksum(checksum, invocation.Flags.IsOn(RestoreFlags.SkipHashCheck));
     }
 
-    private static SnapshotChecksum ReadChecksum(string path)
+    private static SnapshotChecksum ReadChecksum(string path, CancellationToken cancellationToken)
     {
         using SnapshotFile snapshot = SnapshotFile.Open(Invocation.Files, path);
-        return snapshot.ReadInto(target: null, CancellationToken.None);
+        return snapshot.ReadInto(target: null, cancellationToken);
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Etcd.Cli;
+using Etcd.Foundation.Files;
 using Etcd.Restoring.Offline;
 using Etcd.TestKit;
 
@@ -51,6 +52,26 @@ public sealed class SnapshotTargetTests : IDisposable
             Assert.NotNull(target.Flush(CancellationToken.None).FindMismatch());
         }
         Assert.Equal("old", File.ReadAllText(Assert.Single(Directory.GetFiles(_folder.Path))));
+    }
+
+    [Theory]
+    [InlineData(1 << 20)]
+    [InlineData((3 << 20) - 512)]
+    public void SeveralBlocks_HaveTheRightChecksum(int bytes)
+    {
+        byte[] database = RandomNumberGenerator.GetBytes(bytes);
+        using SnapshotTarget target = Open("-");
+        Finish(target, [.. database, .. SHA256.HashData(database)]);
+    }
+
+    [Fact]
+    public void PartChangedByAnotherProgram_IsRejected()
+    {
+        using SnapshotTarget target = Open(Path);
+        target.Write(Snapshot(1, 4096));
+        using (IFile other = RealFileSystem.Instance.OpenFile(target.PartPath!, FileOpenMode.ReadWrite))
+            other.Write(0, [7]);
+        Assert.Throws<ExitException>(() => target.Flush(CancellationToken.None));
     }
 
     [Fact]

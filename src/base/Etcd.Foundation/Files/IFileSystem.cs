@@ -97,6 +97,12 @@ public interface IFile : IDisposable
     /// <exception cref="IOException">As <see cref="SyncData"/>.</exception>
     void Sync();
 
+    /// <summary>Lets the disk begin with what was written so far, so that a later sync is short. A hint: it makes nothing durable, and the
+    /// sync reports its errors.</summary>
+    void StartSync()
+    {
+    }
+
     /// <summary>Takes an advisory lock that other processes (also a Go etcd) respect.</summary>
     /// <returns>False if another process holds a conflicting one. Released by <see cref="IDisposable.Dispose"/>.</returns>
     bool TryLock(FileLockKind kind);

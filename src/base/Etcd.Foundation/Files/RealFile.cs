@@ -88,6 +88,8 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         Os.Files.Sync(Handle, Path);
     }
 
+    public void StartSync() => Os.Files.StartSync(Handle);
+
     public bool TryLock(FileLockKind kind)
     {
         // On Windows, a second lock would conflict with the first.

@@ -43,6 +43,10 @@ internal abstract class OsFiles
     /// <summary>Whether nobody else has the file open; null if the system does not say.</summary>
     public virtual bool? IsOnlyDescriptor(SafeFileHandle file) => null;
 
+    public virtual void StartSync(SafeFileHandle file)
+    {
+    }
+
     public virtual void DropCache(RealFile file, long offset, long length)
     {
     }

@@ -3,19 +3,21 @@ using Etcd.Cryptography;
 namespace Etcd.Restoring.Offline;
 
 /// <summary>Checks a snapshot that is read in pieces: a database, then the SHA-256 of it.</summary>
-/// <remarks>A database has whole pages, so 32 bytes more than a multiple of 512 mean that there is a checksum.</remarks>
+/// <remarks>A database has whole pages, so 32 bytes more than a multiple of 512 mean that there is a checksum. The hash is
+/// the slowest step of a save or a restore, so another thread computes it while the caller reads and writes.</remarks>
 public sealed class SnapshotChecksum
 {
-    private const int ChecksumBytes = 32, SectorBytes = 512;
+    private const int ChecksumBytes = 32, SectorBytes = 512, BlockBytes = 1 << 20;
 
     private readonly Digest _hash = Digest.StartSha256();
-    // What follows the last whole sector; it is hashed when the sector is whole.
-    private readonly byte[] _rest = new byte[SectorBytes];
+    // One block is filled while the other is hashed. A full block has whole sectors, and so no part of the checksum.
+    private byte[] _filling = GC.AllocateUninitializedArray<byte>(BlockBytes), _full = GC.AllocateUninitializedArray<byte>(BlockBytes);
+    private Task _hashing = Task.CompletedTask;
 
     /// <summary>Bytes so far.</summary>
     public long Length { get; private set; }
 
-    public bool IsPresent => RestBytes == ChecksumBytes;
+    public bool IsPresent => Length % SectorBytes == ChecksumBytes;
 
     /// <summary>Length without the checksum.</summary>
     public long DatabaseBytes => IsPresent ? Length - ChecksumBytes : Length;
@@ -23,30 +25,42 @@ public sealed class SnapshotChecksum
     /// <summary>The SHA-256 of the database, after <see cref="FindMismatch"/>.</summary>
     public byte[] Computed { get; private set; } = [];
 
-    private int RestBytes => (int)(Length % SectorBytes);
+    private int FilledBytes => (int)(Length % BlockBytes);
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        int rest = RestBytes, whole = (int)((rest + (long)bytes.Length) / SectorBytes * SectorBytes) - rest;
-        Length += bytes.Length;
-        if (whole > 0)
+        while (!bytes.IsEmpty)
         {
-            _hash.Append(_rest.AsSpan(0, rest));
-            _hash.Append(bytes[..whole]);
-            bytes = bytes[whole..];
-            rest = 0;
+            int count = Math.Min(bytes.Length, BlockBytes - FilledBytes);
+            bytes[..count].CopyTo(_filling.AsSpan(FilledBytes));
+            bytes = bytes[count..];
+            Length += count;
+            if (FilledBytes == 0)
+                HashFullBlock();
         }
-        bytes.CopyTo(_rest.AsSpan(rest));
     }
 
     /// <summary>Called after the last piece.</summary>
     /// <returns>Null if the checksum is right, or there is none; otherwise etcd's text.</returns>
     public string? FindMismatch()
     {
-        byte[] stored = _rest[..ChecksumBytes];
+        int whole = FilledBytes / SectorBytes * SectorBytes;
+        byte[] stored = _filling[whole..(whole + ChecksumBytes)];
         if (Computed.Length == 0)
+        {
+            _hashing.GetAwaiter().GetResult();
+            _hash.Append(_filling.AsSpan(0, whole));
             Computed = _hash.Finish();
+        }
         return !IsPresent || stored.AsSpan().SequenceEqual(Computed) ? null : $"expected sha256 {Print(stored)}, got {Print(Computed)}";
+    }
+
+    private void HashFullBlock()
+    {
+        (Task earlier, byte[] block) = (_hashing, _filling);
+        _hashing = earlier.ContinueWith(_ => _hash.Append(block), TaskScheduler.Default);
+        earlier.GetAwaiter().GetResult();
+        (_filling, _full) = (_full, block);
     }
 
     // As Go prints a list of bytes.

@@ -73,9 +73,15 @@ public sealed class SnapshotFile : IDisposable
     /// <exception cref="OfflineException">The compressed data is damaged.</exception>
     public SnapshotChecksum ReadInto(IFile? target, CancellationToken cancellationToken)
     {
-        SnapshotChecksum checksum = Read((offset, bytes) => target?.Write(offset, bytes), cancellationToken);
+        SnapshotChecksum checksum = Read(Write, cancellationToken);
         target?.SetLength(checksum.DatabaseBytes);
         return checksum;
+
+        void Write(long offset, ReadOnlySpan<byte> bytes)
+        {
+            target?.Write(offset, bytes);
+            target?.StartSync();
+        }
     }
 
     /// <summary>Reads to the end.</summary>

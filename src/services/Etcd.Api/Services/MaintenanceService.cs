@@ -24,7 +24,7 @@ internal sealed class MaintenanceService(
     IMember member, Rights rights, Callers callers, ResponseHeaders headers, ApiMetrics metrics, TimeProvider clock, Logger log)
 {
     private const string Service = "etcdserverpb.Maintenance";
-    private const int SnapshotChunkBytes = 32 * 1024;
+    private const int SnapshotChunkBytes = 32 * 1024, SnapshotBlockBytes = 16 * SnapshotChunkBytes;
     private const long DefaultQuotaBytes = 2L << 30;
 
     public IEnumerable<Rpc> Routes =>
@@ -173,13 +173,18 @@ internal sealed class MaintenanceService(
         string version = MemberVersions.Storage(member);
         long total = snapshot.Length + (v2?.Length ?? 0), remaining = total, began = clock.GetTimestamp();
         log.Info("sending database snapshot to client", ("total-bytes", total), ("storage-version", version));
-        foreach (ReadOnlyMemory<byte> chunk in ChunksOf(snapshot, v2))
+        foreach (ReadOnlyMemory<byte> block in BlocksOf(snapshot, v2))
         {
-            sha.Append(chunk.Span);
-            remaining -= chunk.Length;
-            call.WriteMessage(
-                new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = ByteString.CopyFrom(chunk.Span), Version = version });
-            await call.FlushAsync();
+            // The hash takes longer than sending, so they run side by side.
+            Task hashing = Task.Run(() => sha.Append(block.Span));
+            for (int start = 0; start < block.Length; start += SnapshotChunkBytes)
+            {
+                ByteString blob = UnsafeByteOperations.UnsafeWrap(block.Slice(start, Math.Min(SnapshotChunkBytes, block.Length - start)));
+                remaining -= blob.Length;
+                call.WriteMessage(new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = blob, Version = version });
+                await call.FlushAsync();
+            }
+            await hashing;
         }
         var last = new SnapshotResponse { Blob = ByteString.CopyFrom(sha.Finish()), Version = version };
         if (warning is not null)
@@ -192,16 +197,13 @@ internal sealed class MaintenanceService(
         return GrpcStatus.Ok;
     }
 
-    private static IEnumerable<ReadOnlyMemory<byte>> ChunksOf(BackendSnapshot snapshot, V2Appendix? v2)
+    private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(BackendSnapshot snapshot, V2Appendix? v2)
     {
-        byte[] chunk = new byte[SnapshotChunkBytes];
-        for (int read; (read = snapshot.Read(chunk)) > 0;)
-            yield return chunk.AsMemory(0, read);
+        byte[] block = new byte[Math.Min(SnapshotBlockBytes, snapshot.Length)];
+        for (int read; (read = snapshot.Read(block)) > 0;)
+            yield return block.AsMemory(0, read);
         foreach (ReadOnlyMemory<byte> piece in v2?.Pieces() ?? [])
-        {
-            for (int start = 0; start < piece.Length; start += SnapshotChunkBytes)
-                yield return piece.Slice(start, Math.Min(SnapshotChunkBytes, piece.Length - start));
-        }
+            yield return piece;
     }
 
     private string? FindSnapshotWarning()

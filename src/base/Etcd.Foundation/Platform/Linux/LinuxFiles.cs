@@ -39,6 +39,12 @@ internal sealed unsafe class LinuxFiles : UnixFiles
             ThrowUnlessInterrupted("fdatasync", path);
     }
 
+    public override void StartSync(SafeFileHandle file)
+    {
+        const uint WriteWithoutWaiting = 2; // SYNC_FILE_RANGE_WRITE
+        _ = LinuxLibc.sync_file_range(file, offset: 0, length: 0, WriteWithoutWaiting);
+    }
+
     public override void Preallocate(SafeFileHandle file, long length)
     {
         if (LinuxLibc.fallocate(file, 0, 0, length) == 0)

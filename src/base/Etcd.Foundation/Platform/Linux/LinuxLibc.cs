@@ -27,6 +27,9 @@ internal static unsafe partial class LinuxLibc
     public static partial long lseek(SafeFileHandle file, long offset, int whence);
 
     [LibraryImport("libc")]
+    public static partial int sync_file_range(SafeFileHandle file, long offset, long length, uint flags);
+
+    [LibraryImport("libc")]
     public static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]

@@ -67,25 +67,8 @@ internal static class KvCommands
     {
         RangeRequest request = KvRequests.Get(invocation.Flags);
         EtcdClient client = await invocation.ConnectAsync();
-        Printer printer = PrinterFor(invocation, request);
-        // A server accepts a stream with --sort-by alone, but cannot sort across its messages.
-        bool needsWholeRange = request is { SortOrder: RangeRequest.Types.SortOrder.None, SortTarget: not RangeRequest.Types.SortTarget.Key };
-        if (!invocation.Flags.IsOn("stream") || needsWholeRange)
-        {
-            printer.Get(await client.Kv.RangeAsync(request, invocation.Interrupted));
-            return;
-        }
-        // The simple format can be printed part by part. The other formats are one document.
-        var whole = new RangeResponse();
-        await foreach (RangeResponse piece in client.Kv.RangeStreamAsync(request, invocation.Interrupted))
-        {
-            if (printer is SimplePrinter)
-                printer.Get(piece);
-            else
-                whole.MergeFrom(piece);
-        }
-        if (printer is not SimplePrinter)
-            printer.Get(whole);
+        var output = new RangeOutput(client.Kv, request, PrinterFor(invocation, request), invocation.Terminal);
+        await output.PrintAsync(prefersPages: invocation.Flags.IsOn("stream"), invocation.Interrupted);
     }
 
     private static Printer PrinterFor(Invocation invocation, RangeRequest request)

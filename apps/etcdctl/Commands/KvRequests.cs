@@ -25,7 +25,7 @@ internal static class KvRequests
         Flag.Number("max-create-rev", 0, "Maximum create revision", "int"),
         Flag.Number("min-mod-rev", 0, "Minimum modification revision", "int"),
         Flag.Number("max-mod-rev", 0, "Maximum modification revision", "int"),
-        Flag.Bool("stream", value: false, "Get the results in pieces, for ranges too large for one answer (servers from 3.7 on)"));
+        Flag.Bool("stream", value: false, "Ask for the results in pieces, which saves memory on members of Go's etcd"));
 
     public static Command AddPutFlags(Command command) => command.With(
         Flag.Text("lease", "0", "lease ID (in hexadecimal) to attach to the key"),

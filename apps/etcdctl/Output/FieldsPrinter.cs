@@ -11,11 +11,21 @@ namespace Etcdctl.Output;
 /// <summary><c>-w fields</c>: one quoted name and value per line.</summary>
 internal sealed class FieldsPrinter(ByteWriter output, bool hex) : Printer(output, "fields")
 {
+    private bool _isInRange;
+
+    public override void GetPart(RangeResponse part)
+    {
+        if (!_isInRange)
+            Header(part.Header);
+        _isInRange = true;
+        foreach (KeyValue pair in part.Kvs)
+            Pair("", pair);
+    }
+
     public override void Get(RangeResponse response)
     {
-        Header(response.Header);
-        foreach (KeyValue pair in response.Kvs)
-            Pair("", pair);
+        GetPart(response);
+        _isInRange = false;
         Field("More", Tables.Bool(response.More));
         Field("Count", response.Count);
     }

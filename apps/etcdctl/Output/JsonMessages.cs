@@ -22,10 +22,16 @@ internal readonly struct JsonMessages
 
     public void Range(RangeResponse response)
     {
-        Header(response.Header);
-        _json.Objects("kvs", response.Kvs, KeyValue);
+        RangePart(response);
+        _json.EndGrowingList();
         _json.Bool("more", response.More);
         _json.Number("count", response.Count);
+    }
+
+    public void RangePart(RangeResponse part)
+    {
+        Header(part.Header);
+        _json.GrowList("kvs", part.Kvs, KeyValue);
     }
 
     public void Put(PutResponse response)

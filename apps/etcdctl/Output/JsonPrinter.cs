@@ -7,7 +7,26 @@ namespace Etcdctl.Output;
 /// <summary><c>-w json</c>: one line per result. Members have the names and the order of Go's structures, not those of protobuf's JSON.</summary>
 internal sealed class JsonPrinter(ByteWriter output, bool hex) : Printer(output, "json")
 {
-    public override void Get(RangeResponse response) => Print(json => new JsonMessages(json).Range(response));
+    private readonly ResponseJson _json = new(output);
+    private bool _isInRange;
+
+    public override void GetPart(RangeResponse part)
+    {
+        if (!_isInRange)
+            _json.BeginObject();
+        _isInRange = true;
+        new JsonMessages(_json).RangePart(part);
+    }
+
+    public override void Get(RangeResponse response)
+    {
+        if (!_isInRange)
+            _json.BeginObject();
+        _isInRange = false;
+        new JsonMessages(_json).Range(response);
+        _json.EndObject();
+        _json.EndLine();
+    }
 
     public override void Put(PutResponse response) => Print(json => new JsonMessages(json).Put(response));
 
@@ -164,18 +183,16 @@ internal sealed class JsonPrinter(ByteWriter output, bool hex) : Printer(output,
 
     private void Print(Action<ResponseJson> members)
     {
-        var json = new ResponseJson();
-        json.BeginObject();
-        members(json);
-        json.EndObject();
-        Out.WriteLine(json.ToString());
+        _json.BeginObject();
+        members(_json);
+        _json.EndObject();
+        _json.EndLine();
     }
 
     private void PrintArray<T>(IReadOnlyList<T> reports, Action<ResponseJson, T> members)
     {
-        var json = new ResponseJson();
-        json.Array(reports, report => members(json, report));
-        Out.WriteLine(json.ToString());
+        _json.Array(reports, report => members(_json, report));
+        _json.EndLine();
     }
 
     private void PrintHeader(ResponseHeader? header) => Print(json => new JsonMessages(json).Header(header));

@@ -20,7 +20,12 @@ internal abstract class Printer(ByteWriter output, string format)
         _ => throw new ExitException(ExitCode.BadFeature, "unsupported output format"),
     };
 
+    /// <summary>Prints a result, or the last part of one.</summary>
     public virtual void Get(RangeResponse response) => throw Unsupported();
+
+    /// <summary>Prints keys of a result that arrives in parts. Only the first part has a header, and <see cref="Get"/> prints the last.
+    /// </summary>
+    public virtual void GetPart(RangeResponse part) => Get(part);
 
     public virtual void Put(PutResponse response) => throw Unsupported();
 

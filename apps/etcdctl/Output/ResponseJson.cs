@@ -1,30 +1,50 @@
-using System.Globalization;
+using System.Buffers;
+using System.Text.Json;
+using Etcd.Cli;
+using Etcd.Cli.Text;
 using Etcd.Foundation.GoText;
-using Etcd.Pki.Text;
 using Google.Protobuf;
 
 namespace Etcdctl.Output;
 
-/// <summary>JSON of the server's responses, as Go's etcdctl prints it: bytes as base64, no spaces.</summary>
+/// <summary>Writes the server's responses as JSON, as Go's etcdctl prints it: bytes as base64, no spaces. It holds only a few items of a
+/// list in memory.</summary>
 /// <remarks>Members with a zero value are left out, like Go's <c>omitempty</c>, unless the method says otherwise.</remarks>
 internal sealed class ResponseJson
 {
-    private readonly GoJsonWriter _json = new();
+    private const int HeldBytes = 64 << 10;
 
-    public override string ToString() => _json.ToString();
+    private readonly ByteWriter _output;
+    private readonly ArrayBufferWriter<byte> _held = new();
+    private readonly Utf8JsonWriter _json;
+    private bool _isListGrowing;
 
-    public void BeginObject() => _json.BeginObject();
+    public ResponseJson(ByteWriter output)
+    {
+        _output = output;
+        _json = new Utf8JsonWriter(_held, new JsonWriterOptions { MaxDepth = int.MaxValue, SkipValidation = true });
+    }
 
-    public void EndObject() => _json.EndObject();
+    /// <summary>Ends one document. The next may follow.</summary>
+    public void EndLine()
+    {
+        WriteHeld();
+        _output.Write("\n"u8);
+        _json.Reset();
+    }
 
-    public void BeginArray() => _json.BeginArray();
+    public void BeginObject() => _json.WriteStartObject();
 
-    public void EndArray() => _json.EndArray();
+    public void EndObject() => _json.WriteEndObject();
+
+    public void BeginArray() => _json.WriteStartArray();
+
+    public void EndArray() => _json.WriteEndArray();
 
     /// <summary>The name of a member; its value follows.</summary>
     public ResponseJson Name(string name)
     {
-        _json.Name(name);
+        _json.WritePropertyName(name);
         return this;
     }
 
@@ -37,7 +57,7 @@ internal sealed class ResponseJson
     public void Number(string name, ulong value)
     {
         if (value != 0)
-            _json.Name(name).Raw(value.ToString(CultureInfo.InvariantCulture));
+            _json.WriteNumber(name, value);
     }
 
     public void Bool(string name, bool value)
@@ -62,23 +82,25 @@ internal sealed class ResponseJson
     {
         if (values.Count == 0)
             return;
-        _json.Name(name).BeginArray();
+        Name(name).BeginArray();
         foreach (string value in values)
             String(value);
-        _json.EndArray();
+        EndArray();
     }
 
-    public void Always(string name, long value) => _json.Name(name).Number(value);
+    public void Always(string name, long value) => _json.WriteNumber(name, value);
 
-    public void Always(string name, bool value) => _json.Name(name).Boolean(value);
+    public void Always(string name, bool value) => _json.WriteBoolean(name, value);
 
     public void Always(string name, string value) => Name(name).String(value);
 
-    public void Null(string name) => _json.Name(name).Null();
+    public void Null(string name) => _json.WriteNull(name);
 
-    public void String(string value) => _json.Raw(GoJson.Quote(value, hasShortEscapes: true));
+    // Compat: the framework escapes other characters than Go does.
+    public void String(string value) =>
+        _json.WriteRawValue(GoString.Encode(GoJson.Quote(value, hasShortEscapes: true)), skipInputValidation: true);
 
-    public void Base64(ByteString value) => _json.Raw($"\"{value.ToBase64()}\"");
+    public void Base64(ByteString value) => _json.WriteBase64StringValue(value.Span);
 
     /// <summary>A member that is an object, or nothing if there is no message.</summary>
     public void Object<T>(string name, T? message, Action<T> write)
@@ -86,9 +108,9 @@ internal sealed class ResponseJson
     {
         if (message is null)
             return;
-        _json.Name(name).BeginObject();
+        Name(name).BeginObject();
         write(message);
-        _json.EndObject();
+        EndObject();
     }
 
     /// <summary>A member that is a list of objects, or nothing if it is empty.</summary>
@@ -101,15 +123,45 @@ internal sealed class ResponseJson
     public void AlwaysObjects<T>(string name, IReadOnlyCollection<T> messages, Action<T> write) =>
         Name(name).Array(messages, write);
 
+    /// <summary>The same as <see cref="Objects"/> for a list that comes in parts. <see cref="EndGrowingList"/> follows the last.</summary>
+    public void GrowList<T>(string name, IReadOnlyCollection<T> messages, Action<T> write)
+    {
+        if (messages.Count > 0 && !_isListGrowing)
+            Name(name).BeginArray();
+        _isListGrowing |= messages.Count > 0;
+        Items(messages, write);
+    }
+
+    public void EndGrowingList()
+    {
+        if (_isListGrowing)
+            EndArray();
+        _isListGrowing = false;
+    }
+
     public void Array<T>(IEnumerable<T> messages, Action<T> write)
     {
-        _json.BeginArray();
+        BeginArray();
+        Items(messages, write);
+        EndArray();
+    }
+
+    private void Items<T>(IEnumerable<T> messages, Action<T> write)
+    {
         foreach (T message in messages)
         {
-            _json.BeginObject();
+            BeginObject();
             write(message);
-            _json.EndObject();
+            EndObject();
+            if (_held.WrittenCount + _json.BytesPending >= HeldBytes)
+                WriteHeld();
         }
-        _json.EndArray();
+    }
+
+    private void WriteHeld()
+    {
+        _json.Flush();
+        _output.Write(_held.WrittenSpan);
+        _held.ResetWrittenCount();
     }
 }

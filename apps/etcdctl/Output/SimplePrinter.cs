@@ -213,8 +213,9 @@ internal sealed class SimplePrinter(Terminal terminal, bool hex) : Printer(termi
     {
         if (hex)
         {
+            ReadOnlySpan<byte> digits = "0123456789abcdef"u8;
             foreach (byte unit in bytes.Span)
-                Out.Write($"\\x{unit:x2}");
+                Out.Write([(byte)'\\', (byte)'x', digits[unit >> 4], digits[unit & 15]]);
         }
         else
         {

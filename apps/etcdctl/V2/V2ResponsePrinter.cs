@@ -32,7 +32,7 @@ internal static class V2ResponsePrinter
                 PrintExtended(output, response);
                 break;
             case "json":
-                output.WriteLine(Json(response));
+                PrintJson(output, response);
                 break;
             case var other:
                 // Compat: the exit code is 0, because the request itself has succeeded.
@@ -53,9 +53,9 @@ internal static class V2ResponsePrinter
     }
 
     /// <remarks>Compat: this is the JSON of Go's client, with empty values and null lists, not that of the server.</remarks>
-    private static string Json(V2Response response)
+    private static void PrintJson(ByteWriter output, V2Response response)
     {
-        var json = new ResponseJson();
+        var json = new ResponseJson(output);
         json.BeginObject();
         json.Always("action", response.Action);
         json.Object("node", response.Node, node => Write(json, node));
@@ -63,7 +63,7 @@ internal static class V2ResponsePrinter
             json.Null("prevNode");
         json.Object("prevNode", response.PreviousNode, node => Write(json, node));
         json.EndObject();
-        return json.ToString();
+        json.EndLine();
     }
 
     private static void Write(ResponseJson json, V2Node node)

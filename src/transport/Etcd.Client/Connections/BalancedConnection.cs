@@ -112,9 +112,13 @@ internal sealed class BalancedConnection : IConnection
                         attempt = attempt with { Timeout = attempts.RemainingTime() };
                     }
                     isSent = true;
-                    UnaryCall<TResponse> call = Begin(endpoint, method, request, attempt, cancellationToken);
+                    CancellationToken end = cancellationToken;
+                    // The server must not get a deadline, because the taker of the parts may need any time.
+                    if (options.TakePart is { } take)
+                        (attempt, end) = (attempt with { Timeout = null, TakePart = attempts.WithoutLimit(take) }, attempts.Token);
+                    UnaryCall<TResponse> call = Begin(endpoint, method, request, attempt, end);
                     await call.Ended;
-                    TResponse response = Finish(endpoint, call, cancellationToken);
+                    TResponse response = Finish(endpoint, call, end);
                     await _pool.Cluster.CheckAsync(endpoint, response, attempts.Token).ConfigureAwait(false);
                     return response;
                 }

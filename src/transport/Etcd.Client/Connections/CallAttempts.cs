@@ -16,9 +16,9 @@ internal sealed class CallAttempts : IDisposable
     private readonly Action<FailedAttempt>? _onFailure;
     private readonly TimeSpan? _limit;
     private readonly TimeProvider _time;
-    private readonly long _started;
     private readonly CancellationTokenSource? _deadline;
     private readonly CancellationToken _cancelledByCaller;
+    private long _started;
 
     public CallAttempts(string method, TimeSpan? limit, Action<FailedAttempt>? onFailure, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -60,6 +60,15 @@ internal sealed class CallAttempts : IDisposable
         TimeSpan remaining = limit - _time.GetElapsedTime(_started);
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
+
+    /// <summary>Returns the taker of a response's parts, with the limit stopped while it runs, and begun anew after each part.</summary>
+    public Action<ReadOnlyMemory<byte>> WithoutLimit(Action<ReadOnlyMemory<byte>> take) => part =>
+    {
+        _deadline?.CancelAfter(Timeout.InfiniteTimeSpan);
+        take(part);
+        _started = _time.GetTimestamp();
+        _deadline?.CancelAfter(CallLimit.ForTimer(_limit!.Value));
+    };
 
     public void ReportFailure(in GrpcStatus status)
     {

@@ -2,6 +2,9 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Etcd.Client.Connections;
+using Etcd.Grpc;
+using Etcd.Grpc.Client;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -13,6 +16,7 @@ namespace Etcd.Client;
 public sealed class KvClient : IKvClient
 {
     private const int KeysPerPage = 1000;
+    private const long PageBytes = 8 << 20;
 
     private readonly IConnection _connection;
     private readonly LeaseClient _leases;
@@ -43,31 +47,11 @@ public sealed class KvClient : IKvClient
     /// meantime.</exception>
     public async IAsyncEnumerable<KeyValue> ReadAllAsync(KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var request = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = KeysPerPage };
-        while (true)
+        var request = new RangeRequest { Key = range.Key, RangeEnd = range.End };
+        await foreach (RangeResponse page in ReadPagesAsync(request, KeysPerPage, RangeAsync, cancellationToken).ConfigureAwait(false))
         {
-            RangeResponse page = await RangeAsync(request, cancellationToken).ConfigureAwait(false);
             foreach (KeyValue pair in page.Kvs)
                 yield return pair;
-            if (!page.More)
-                yield break;
-            request.Key = After(page.Kvs[^1].Key);
-            if (request.Revision != 0)
-                continue;
-            request.Revision = page.Header.Revision;
-            IAsyncEnumerator<RangeResponse> parts =
-                RangeStreamAsync(new RangeRequest(request) { Limit = 0 }, cancellationToken).GetAsyncEnumerator(cancellationToken);
-            await using var closing = parts.ConfigureAwait(false);
-            bool? hasPart;
-            while ((hasPart = await TryMoveNextAsync(parts).ConfigureAwait(false)) == true)
-            {
-                foreach (KeyValue pair in parts.Current.Kvs)
-                    yield return pair;
-                if (parts.Current.Kvs.Count > 0)
-                    request.Key = After(parts.Current.Kvs[^1].Key);
-            }
-            if (hasPart == false)
-                yield break;
         }
     }
 
@@ -77,9 +61,7 @@ public sealed class KvClient : IKvClient
 
     /// <summary>A range read with every option that the request message has.</summary>
     public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(
-            KvMethods.Range, request, request.Serializable && _connection.Endpoints.Count == 1 ? Calls.OfThisMember : Calls.Repeatable,
-            cancellationToken);
+        _connection.SendAsync(KvMethods.Range, request, OptionsOf(request), cancellationToken);
 
     /// <summary>The same as <see cref="RangeAsync(RangeRequest, CancellationToken)"/>, as a stream of parts (etcd 3.7 and later).</summary>
     /// <remarks>Header, <c>more</c> and <c>count</c> come with the last part.</remarks>
@@ -133,6 +115,77 @@ public sealed class KvClient : IKvClient
     /// <param name="isPhysical">Wait until the server has removed the data from its database.</param>
     public Task<CompactionResponse> CompactAsync(long revision, bool isPhysical, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(KvMethods.Compact, new CompactionRequest { Revision = revision, Physical = isPhysical }, Calls.Once, cancellationToken);
+
+    /// <summary>Makes one Range call, and hands over a large response in parts while it arrives.</summary>
+    /// <param name="take">Gets all parts but the last; the first has the header. The time limit applies to the wait for each part.</param>
+    /// <returns>The last part, with <c>more</c> and <c>count</c>. That is all of a small response.</returns>
+    internal async Task<RangeResponse> RangeInPartsAsync(
+        RangeRequest request, Action<RangeResponse> take, CancellationToken cancellationToken)
+    {
+        RangeRequest sent = request.Clone();
+        var parts = new RangeParts(sent);
+        CallOptions options = OptionsOf(sent) with { TakePart = part => take(parts.Continue(part.Span)) };
+        while (true)
+        {
+            long keysBefore = parts.PassedKeys;
+            try
+            {
+                RangeResponse last = await _connection.SendAsync(KvMethods.Range, sent, options, cancellationToken).ConfigureAwait(false);
+                return parts.Continue(last, isLast: true);
+            }
+            catch (EtcdClientException cutOff) when (parts.PassedKeys > keysBefore && cutOff.InnerException is RpcException
+                && cutOff.Code is StatusCode.Internal or StatusCode.Canceled or StatusCode.ResourceExhausted)
+            {
+                // A member that is short of memory cuts off slow readers.
+            }
+        }
+    }
+
+    /// <summary>Reads a range at one revision: one page, then a stream. If the server has no streams, or the stream breaks, the rest is
+    /// read in pages.</summary>
+    /// <param name="wanted">In the order of keys, and without filters.</param>
+    /// <param name="firstKeys">The size of the first page.</param>
+    /// <param name="readPage">Makes a Range call.</param>
+    /// <returns>The first page has the header and the <c>count</c> of the whole range.</returns>
+    internal async IAsyncEnumerable<RangeResponse> ReadPagesAsync(
+        RangeRequest wanted, int firstKeys, Func<RangeRequest, CancellationToken, Task<RangeResponse>> readPage,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        RangeRequest request = wanted.Clone();
+        long left = wanted.Limit > 0 ? wanted.Limit : long.MaxValue, pageKeys = firstKeys;
+        for (bool isFirst = true; left > 0; isFirst = false)
+        {
+            request.Limit = Math.Min(pageKeys, left);
+            RangeResponse page = await readPage(request, cancellationToken).ConfigureAwait(false);
+            yield return Pass(page);
+            if (!page.More || page.Kvs.Count == 0 || left <= 0)
+                yield break;
+            pageKeys = Math.Clamp(page.Kvs.Count * PageBytes / page.CalculateSize(), 1, KeysPerPage);
+            if (!isFirst)
+                continue;
+            if (request.Revision <= 0)
+                request.Revision = page.Header.Revision;
+            request.Limit = wanted.Limit > 0 ? left : 0;
+            IAsyncEnumerator<RangeResponse> parts = RangeStreamAsync(request.Clone(), cancellationToken).GetAsyncEnumerator(cancellationToken);
+            await using var closing = parts.ConfigureAwait(false);
+            bool? hasPart;
+            while ((hasPart = await TryMoveNextAsync(parts).ConfigureAwait(false)) == true)
+                yield return Pass(parts.Current);
+            if (hasPart == false)
+                yield break;
+        }
+
+        RangeResponse Pass(RangeResponse page)
+        {
+            left -= page.Kvs.Count;
+            if (page.Kvs.Count > 0)
+                request.Key = After(page.Kvs[^1].Key);
+            return page;
+        }
+    }
+
+    private CallOptions OptionsOf(RangeRequest request) =>
+        request.Serializable && _connection.Endpoints.Count == 1 ? Calls.OfThisMember : Calls.Repeatable;
 
     private static PutRequest TextPut(string key, string value, long leaseId = 0) => Operation.PutWithLease(key, value, leaseId).RequestPut;
 

@@ -17,6 +17,11 @@ public sealed record CallOptions
     /// <summary>Repeating the call does no harm, so a server's <c>Unavailable</c> may be answered by trying again elsewhere.</summary>
     public bool IsRepeatable { get; init; }
 
+    /// <summary>Takes a large response of a unary call while it arrives, as several encoded messages with some of its fields each. The call
+    /// returns the last of them, and throws what this throws. The bytes are valid until this returns, and the server waits meanwhile.
+    /// </summary>
+    public Action<ReadOnlyMemory<byte>>? TakePart { get; init; }
+
     /// <summary>Send the request gzip-compressed.</summary>
     public bool Compress { get; init; }
 }

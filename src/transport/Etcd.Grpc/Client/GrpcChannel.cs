@@ -44,7 +44,8 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
             MaxReceiveMessageSize = options.MaxReceiveBytes,
         };
         options.Configure?.Invoke(channel);
-        channel.HttpHandler = new StreamOpening(channel.HttpHandler!);
+        channel.HttpHandler =
+            new StreamOpening(new ResponseSplitting(channel.HttpHandler!, channel.MaxReceiveMessageSize ?? Array.MaxLength));
         _channel = Net.GrpcChannel.ForAddress(target.BaseAddress(options.Tls is not null), channel);
         _invoker = _channel.CreateCallInvoker();
         if (options.Interceptors.Count > 0)
@@ -82,11 +83,16 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
         Core.CallOptions transport = ForTransport(options, cancellationToken);
         try
         {
+            ResponseSplitting.SendPartsTo(options.TakePart);
             return new UnaryCall<TResponse>(this, _invoker.AsyncUnaryCall(method.Unary, host: null, transport, request), request, transport.Deadline);
         }
         catch (Core.RpcException problem)
         {
             throw Translate(problem, request, transport.Deadline, cancellationToken);
+        }
+        finally
+        {
+            ResponseSplitting.SendPartsTo(null);
         }
     }
 

@@ -30,6 +30,7 @@ public readonly struct UnaryCall<TResponse>
         }
         catch (Core.RpcException problem)
         {
+            ResponseSplitting.ThrowIfFromTaker(problem.Status.DebugException);
             throw _channel.Translate(problem, _request, _deadline, cancellationToken);
         }
     }

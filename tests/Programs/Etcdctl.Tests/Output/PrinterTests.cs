@@ -197,13 +197,17 @@ public class PrinterTests
     [Fact]
     public void Json_Strings_AreEscapedAsGoDoes()
     {
-        var json = new ResponseJson();
+        using var output = new MemoryStream();
+        var writer = new ByteWriter(output);
+        var json = new ResponseJson(writer);
         json.BeginArray();
         json.String("\"\\\b\f\n\r\t\u0001<>&\u2028\u2029é😀\u007f");
         json.String("");
         json.EndArray();
+        json.EndLine();
+        writer.Flush();
 
-        Assert.Equal("""["\"\\\b\f\n\r\t\u0001\u003c\u003e\u0026\u2028\u2029é😀""" + "\u007f\",\"\"]", json.ToString());
+        Assert.Equal("""["\"\\\b\f\n\r\t\u0001\u003c\u003e\u0026\u2028\u2029é😀""" + "\u007f\",\"\"]\n", GoString.Decode(output.ToArray()));
     }
 
     [Theory]

@@ -176,7 +176,7 @@ internal sealed class MaintenanceService(
         foreach (ReadOnlyMemory<byte> block in BlocksOf(snapshot, v2))
         {
             // The hash takes longer than sending, so they run side by side.
-            Task hashing = Task.Run(() => sha.Append(block.Span));
+            Task hashing = AppendAsync(sha, block);
             for (int start = 0; start < block.Length; start += SnapshotChunkBytes)
             {
                 ByteString blob = UnsafeByteOperations.UnsafeWrap(block.Slice(start, Math.Min(SnapshotChunkBytes, block.Length - start)));
@@ -195,6 +195,12 @@ internal sealed class MaintenanceService(
         call.WriteMessage(last);
         log.Info("successfully sent database snapshot to client", ("total-bytes", total), ("took", clock.GetElapsedTime(began)));
         return GrpcStatus.Ok;
+    }
+
+    private static async Task AppendAsync(Digest sha, ReadOnlyMemory<byte> block)
+    {
+        await Task.Yield(); // Unlike Task.Run, this stays within the simulator's schedule.
+        sha.Append(block.Span);
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(BackendSnapshot snapshot, V2Appendix? v2)

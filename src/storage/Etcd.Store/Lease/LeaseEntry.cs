@@ -87,4 +87,14 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
 
     /// <summary>Copies the list of keys, in byte-wise order.</summary>
     public byte[][] SortedKeys() => _onlyKey is not null ? [_onlyKey] : _keys is not null ? [.. _keys] : [];
+
+    /// <summary>As <see cref="SortedKeys"/>, in one pass: the keys lie all over the memory, so each further pass takes as long.</summary>
+    public ReadOnlyMemory<byte>[] ReadOnlyKeys()
+    {
+        var keys = new ReadOnlyMemory<byte>[KeyCount];
+        int count = 0;
+        foreach (byte[] key in _keys ?? SortedKeys().AsEnumerable())
+            keys[count++] = key;
+        return keys;
+    }
 }

@@ -228,7 +228,7 @@ public sealed class Lessor : ILeaseKeys
     public IReadOnlyList<ReadOnlyMemory<byte>>? KeysOf(long leaseId)
     {
         lock (_lock)
-            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Shared(lease.SortedKeys()) : null;
+            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? lease.ReadOnlyKeys() : null;
     }
 
     /// <summary>As <see cref="KeysOf"/>, for a revocation: the list lets go of each key that it has returned. The memory of a detached
@@ -287,7 +287,7 @@ public sealed class Lessor : ILeaseKeys
     /// <summary>What is left of a lease; null if it is unknown or has expired. Only the leader knows.</summary>
     public LeaseStatus? TimeToLive(long leaseId, bool withKeys, TimeSpan now)
     {
-        byte[][] keys = [];
+        ReadOnlyMemory<byte>[] keys = [];
         TimeSpan remaining;
         long grantedSeconds;
         lock (_lock)
@@ -297,9 +297,9 @@ public sealed class Lessor : ILeaseKeys
             remaining = lease.Expiry == LeaseEntry.Forever ? LeaseEntry.Forever : lease.Expiry - now;
             grantedSeconds = lease.TtlSeconds;
             if (withKeys)
-                keys = lease.SortedKeys();
+                keys = lease.ReadOnlyKeys();
         }
-        return new LeaseStatus(remaining.Ticks / TimeSpan.TicksPerSecond, grantedSeconds, Shared(keys));
+        return new LeaseStatus(remaining.Ticks / TimeSpan.TicksPerSecond, grantedSeconds, keys);
     }
 
     /// <summary>Every lease id, soonest expiry first.</summary>
@@ -513,6 +513,4 @@ public sealed class Lessor : ILeaseKeys
     // A key that is a slice of a larger request would keep all of it alive.
     private static byte[] Own(ReadOnlyMemory<byte> key) =>
         MemoryMarshal.TryGetArray(key, out ArraySegment<byte> segment) && segment.Array!.Length == segment.Count ? segment.Array : key.ToArray();
-
-    private static ReadOnlyMemory<byte>[] Shared(byte[][] keys) => Array.ConvertAll(keys, static key => new ReadOnlyMemory<byte>(key));
 }

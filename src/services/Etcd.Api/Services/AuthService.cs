@@ -15,7 +15,6 @@ using Etcd.Server.Tokens;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Membership;
-using Google.Protobuf;
 
 namespace Etcd.Api.Services;
 
@@ -49,8 +48,8 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
             view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
         Listing("RoleGet", Verbs.RoleGet, RequestKind.AuthRoleGet, rights.User, static (call, view) =>
             view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.EncodedBytes ?? 0),
-        Listing("UserList", Verbs.UserList, RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
-        Listing("RoleList", Verbs.RoleList, RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
+        Listing("UserList", Verbs.UserList, RequestKind.AuthUserList, rights.Root, static (_, view) => view.UserList.Length),
+        Listing("RoleList", Verbs.RoleList, RequestKind.AuthRoleList, rights.Root, static (_, view) => view.RoleList.Length),
         Replicated("UserDelete", Verbs.UserDelete, RequestKind.AuthUserDelete),
         new(Service, "UserChangePassword", ChangePasswordAsync)
         {
@@ -66,8 +65,6 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("RoleGrantPermission", Verbs.RoleGrantPermission, RequestKind.AuthRoleGrantPermission),
         Replicated("RoleRevokePermission", Verbs.RoleRevokePermission, RequestKind.AuthRoleRevokePermission),
     ];
-
-    private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
     private Rpc Replicated(string name, Verb verb, RequestKind kind) => new(Service, name, call => CheckAndProposeAsync(call, kind))
     {

@@ -38,11 +38,9 @@ internal sealed class AuthRequests(AuthStore auth, MvccStore mvcc)
         return Respond(logged, refusal, new AuthenticateResponse { Token = token });
     }
 
-    public AppliedEntry ListUsers(in LoggedRequest logged) =>
-        Respond(logged, refusal: null, new AuthUserListResponse { Users = { auth.Current.Users.Keys } });
+    public AppliedEntry ListUsers(in LoggedRequest logged) => logged.Respond(ApplyResult.Done(mvcc.AppliedRevision, auth.Current.UserList));
 
-    public AppliedEntry ListRoles(in LoggedRequest logged) =>
-        Respond(logged, refusal: null, new AuthRoleListResponse { Roles = { auth.Current.Roles.Keys } });
+    public AppliedEntry ListRoles(in LoggedRequest logged) => logged.Respond(ApplyResult.Done(mvcc.AppliedRevision, auth.Current.RoleList));
 
     public AppliedEntry GetUser(in LoggedRequest logged) =>
         auth.Current.Users.TryGetValue(logged.Read(AuthUserGetRequest.Parser).Name, out User? user)

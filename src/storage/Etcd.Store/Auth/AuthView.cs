@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Etcd.Foundation.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
 namespace Etcd.Store.Auth;
@@ -43,6 +44,12 @@ public sealed class AuthView
 
     /// <summary>By name in byte-wise order.</summary>
     public ImmutableSortedDictionary<string, StoredRole> Roles { get; }
+
+    /// <summary>The encoded response to UserList, without its header. It is shared: do not change it.</summary>
+    public byte[] UserList => field ??= new AuthUserListResponse { Users = { Users.Keys } }.ToByteArray();
+
+    /// <summary>As <see cref="UserList"/>, for RoleList.</summary>
+    public byte[] RoleList => field ??= new AuthRoleListResponse { Roles = { RoleNames } }.ToByteArray();
 
     /// <summary>The keys of <see cref="Roles"/>, in a collection that can be searched for a prefix.</summary>
     private ImmutableSortedSet<string> RoleNames { get; init; }

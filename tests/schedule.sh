@@ -3,9 +3,10 @@
 # shellcheck disable=SC2154 # run_tests sets tier, projects, system_projects and results.
 
 run_projects() {
-  local project workers=${TEST_JOBS:-3} early='' shared='' calm='' alone=''
+  local project workers=${TEST_JOBS:-3} spare='' early='' shared='' calm='' alone=''
   for project in $(longest_first); do
-    if ! grep -qxF "$project" <<<"$system_projects" || [ -z "$(programs_of "$project")" ]; then early+=" $project"
+    if runs_in_spare_time "$project"; then spare+=" $project"
+    elif ! grep -qxF "$project" <<<"$system_projects" || [ -z "$(programs_of "$project")" ]; then early+=" $project"
     elif [ "$(trait_of "$project" Runs)" = Alone ] || is_heavy "$project"; then alone+=" $project"
     elif [ "$(trait_of "$project" Runs)" = Calm ]; then calm+=" $project"
     else shared+=" $project"; fi
@@ -13,10 +14,12 @@ run_projects() {
   trap 'stop_tests; exit 130' INT TERM HUP
   # Without job control, background processes would ignore SIGINT, and so would the servers that tests stop by it.
   set -m
+  run_each "$spare" &
   compile_programs &
-  local compiler=$!
+  local compiler=$! first_worker
   # One worker runs the projects that need no compiled program. The others start when the compiler is done.
-  if [ "$workers" -gt 1 ]; then run_each "$early" & fi
+  if [ "$workers" -gt 1 ]; then run_each "$early"; fi &
+  first_worker=$!
   if ! wait $compiler; then
     stop_tests
     # A folder without results counts as a failure.
@@ -24,9 +27,10 @@ run_projects() {
     fail "the programs for the tests could not be compiled"
   fi
   run_in_parallel $((workers - 1)) "$shared $early"
-  wait
+  wait $first_worker
   run_in_parallel "$workers" "$calm"
   run_in_parallel 1 "$alone"
+  wait
   set +m
 }
 
@@ -35,6 +39,8 @@ longest_first() {
   local project
   for project in $projects; do echo "0$(trait_of "$project" Minutes) $project"; done | sort -srn | cut -d' ' -f2
 }
+
+runs_in_spare_time() { [ "$tier" = system ] && [ "$(trait_of "$1" Runs)" = InSpareTime ]; }
 
 is_heavy() { [ "$tier" = long ] && [ "$(trait_of "$1" LongRuns)" = Serially ]; }
 
@@ -64,6 +70,7 @@ run_project() {
   if is_heavy "$1"; then flags+=(-parallelMode none); fi
   # shellcheck disable=SC2016
   wrapper=(sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid")
+  if runs_in_spare_time "$1"; then seconds=3600; wrapper+=(nice -n 19); fi
   if command -v timeout >/dev/null; then wrapper+=(timeout --kill-after 10 "$seconds"); fi
   if [ "$(trait_of "$1" Network)" = Private ] && grep -qxF "$1" <<<"$system_projects"; then
     if [ "$(id -u)" != 0 ]; then private+=(--map-root-user); fi

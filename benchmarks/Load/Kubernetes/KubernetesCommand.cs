@@ -11,7 +11,8 @@ internal static class KubernetesCommand
     /// <param name="cachePath">Keeps the pods' revisions from one load to the next.</param>
     public static async Task<int> RunAsync(string[] endpoints, int count, bool areRandom, string cachePath, string[] load)
     {
-        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = endpoints, RequestTimeout = TimeSpan.FromMinutes(1) });
+        using var client = new EtcdClient(
+            new EtcdClientOptions { Endpoints = endpoints, Tls = ClientTls.NewOptions(), RequestTimeout = TimeSpan.FromMinutes(1) });
         var pods = new ObjectStore(client, count);
         if (load is not ["create"])
             (await File.ReadAllBytesAsync(cachePath)).CopyTo(pods.Cache);

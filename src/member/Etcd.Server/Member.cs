@@ -185,7 +185,8 @@ public sealed class Member : IMember, IAsyncDisposable
             booted, _hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
-            booted, _applied, guard, publisher, _corruptionCheck, options, logInbox, _fence, tokens, clock, log.For("server/membership"));
+            booted, _applied, _view, guard, publisher, _corruptionCheck, options, logInbox, _fence, tokens, _jobs, clock,
+            log.For("server/membership"));
         _choice = new ChoiceParts(
             MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, leaseClock, options, clock, log,
             stopping);
@@ -211,7 +212,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var machine = new StateMachine(
             _rooms.Mvcc, _rooms.Leases, _rooms.Auth, cluster, _rooms.V2, _rooms.Alarms,
             new StateMachineOptions { LocalMemberId = MemberId, Quota = Quota, Holdings = Holdings });
-        var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
+        var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, receiver, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, booted.Log, log.For("server/versions"));
         var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, cluster, leaseClock, options);
@@ -296,7 +297,7 @@ public sealed class Member : IMember, IAsyncDisposable
             Peers = questions,
         };
         _archiver = Archiver.Attach(_parts, _fence);
-        _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
+        _rotation = EncryptionFeature.Attach(_parts, _entry, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
             options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, _logouts, clock)

@@ -272,6 +272,9 @@ public sealed record MemberOptions
     // These two are not in the folder of the database, where Go's etcd warns of files that it does not know.
     public string ChecksumPath => Path.Combine(MemberDirectory, MemberLayout.Checksums);
 
+    /// <summary>Null if the member keeps no checksums.</summary>
+    internal string? KeptChecksumPath => KeepsChecksums ? ChecksumPath : null;
+
     public string DamagedDatabasePath => Path.Combine(MemberDirectory, MemberLayout.DamagedDatabase);
 
     /// <summary>Has the audit log's signing key and last checkpoint.</summary>

@@ -54,7 +54,8 @@ public sealed class BoltDatabase : IDisposable
     public static BoltDatabase Open(IFileSystem files, string path, BoltOptions? options = null, CancellationToken cancellation = default)
         => Open(files, path, options ?? new BoltOptions(), known: null, cancellation);
 
-    internal static BoltDatabase Open(
+    /// <summary>As the other overload, but does not read the whole file for what is known of its free pages and its checksums.</summary>
+    public static BoltDatabase Open(
         IFileSystem files, string path, BoltOptions options, KnownPages? known, CancellationToken cancellation)
     {
         options.Validate();
@@ -159,7 +160,7 @@ public sealed class BoltDatabase : IDisposable
     /// <param name="path">A file that does not exist yet or is empty.</param>
     /// <param name="growingBucket">A top-level bucket without buckets in it, which only grows at its end until the copy is done.</param>
     public BoltRewrite BeginRewrite(string path, ReadOnlySpan<byte> growingBucket) =>
-        new(_files, OpenCopy(path, _options.ChecksumPath, CancellationToken.None), growingBucket.ToArray(), _options.NoSync);
+        new(OpenCopy(path, _options.ChecksumPath, CancellationToken.None), growingBucket.ToArray(), _options.NoSync);
 
     /// <summary>Starts a copy of the state of the last commit. Waits for an open write transaction.</summary>
     /// <exception cref="BoltException">The database is read-only or closed.</exception>

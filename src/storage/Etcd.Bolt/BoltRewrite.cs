@@ -1,7 +1,5 @@
 using Etcd.Bolt.Audit;
-using Etcd.Bolt.Pages;
 using Etcd.Foundation;
-using Etcd.Foundation.Files;
 
 namespace Etcd.Bolt;
 
@@ -10,15 +8,12 @@ namespace Etcd.Bolt;
 /// <remarks>One thread at a time. The caller deletes the file of a copy that it does not finish.</remarks>
 public sealed class BoltRewrite : IDisposable
 {
-    private readonly IFileSystem _files;
     private readonly BoltDatabase _target;
     private readonly byte[] _bucket;
     private readonly bool _noSync;
     private byte[]? _lastKey;
-    private KnownPages? _finished;
 
-    internal BoltRewrite(IFileSystem files, BoltDatabase target, byte[] bucket, bool noSync) =>
-        (_files, _target, _bucket, _noSync) = (files, target, bucket, noSync);
+    internal BoltRewrite(BoltDatabase target, byte[] bucket, bool noSync) => (_target, _bucket, _noSync) = (target, bucket, noSync);
 
     /// <summary>Length of the copy so far.</summary>
     public long SizeBytes => _target.SizeBytes;
@@ -26,7 +21,7 @@ public sealed class BoltRewrite : IDisposable
     /// <summary>Set before the first record is copied. Null copies records as they are.</summary>
     public IRewriteConverter? Converter { get; set; }
 
-    /// <summary>Copies the next records of the large bucket, and syncs them.</summary>
+    /// <summary>Copies the next records of the large bucket, and begins to sync them.</summary>
     /// <param name="source">The state of the last call, or a later one. No record of the bucket was changed or deleted in between.</param>
     /// <param name="maxBytes">How much to copy, about.</param>
     /// <returns>False if the copy has all records of this state.</returns>
@@ -53,13 +48,14 @@ public sealed class BoltRewrite : IDisposable
         }
         transaction.Commit();
         _lastKey = last.IsEmpty ? null : last.ToArray();
-        Sync();
-        _target.File.LeaveCache(source.SizeBytes);
+        if (!_noSync)
+            _target.File.SyncBehind(source.SizeBytes);
         return isAt;
     }
 
     /// <summary>Copies all that is left. The copy then has exactly this state, is durable and is closed.</summary>
-    public void Finish(BoltReadTransaction source)
+    /// <returns>For an open with the <see cref="BoltOptions.ChecksumPath"/> of the source.</returns>
+    public KnownPages Finish(BoltReadTransaction source)
     {
         while (CopyNext(source, Compaction.BytesPerCommit))
         {
@@ -73,25 +69,13 @@ public sealed class BoltRewrite : IDisposable
             transaction.Commit();
         }
         _target.CutFile();
-        Sync();
-        _finished = _target.DescribePages();
-        _target.Dispose();
-    }
-
-    /// <summary>After <see cref="Finish"/>: as <see cref="BoltDatabase.Open(IFileSystem, string, BoltOptions?, CancellationToken)"/>,
-    /// but does not read the whole file for its free pages and its checksums.</summary>
-    /// <param name="path">Of the copy, which may have been renamed and was not changed.</param>
-    /// <param name="options">With the <see cref="BoltOptions.ChecksumPath"/> of the source.</param>
-    public BoltDatabase Open(string path, BoltOptions options) =>
-        BoltDatabase.Open(_files, path, options, Interlocked.Exchange(ref _finished, null), CancellationToken.None);
-
-    public void Dispose() => _target.Dispose();
-
-    private void Sync()
-    {
         if (!_noSync)
             _target.File.SyncData();
+        using (_target)
+            return _target.DescribePages();
     }
+
+    public void Dispose() => _target.Dispose();
 
     // Going on from a damaged key would leave records out.
     private static CorruptException OutOfOrder(BoltReadTransaction source) => source.View.Corrupt(-1, "keys are not in ascending order");

@@ -105,17 +105,18 @@ public sealed class ReadAheadTests
         using BoltDatabase source = Open(cacheBytes: FileBytes / 10);
         using BoltRewrite rewrite = source.BeginRewrite("/copy", "b"u8);
         byte[] sums = _disk.ReadAllBytes("/sums");
+        KnownPages known;
         using (BoltReadTransaction read = source.BeginRead())
         {
             Assert.True(rewrite.CopyNext(read, maxBytes: FileBytes / 3));
-            rewrite.Finish(read);
+            known = rewrite.Finish(read);
         }
         Assert.Equal(sums, _disk.ReadAllBytes("/sums"));
         source.Dispose();
         _disk.Rename("/copy", "/db");
         _asked.Clear();
 
-        using (BoltDatabase copy = rewrite.Open("/db", s_options))
+        using (BoltDatabase copy = BoltDatabase.Open(_disk, "/db", s_options, known, TestContext.Current.CancellationToken))
         {
             Assert.Empty(_asked);
             Assert.Empty(copy.Check());

@@ -2,7 +2,7 @@ namespace Etcd.Foundation.Files;
 
 /// <summary>Writes a large file from start to end, beside a member's own writes. Not thread-safe.</summary>
 /// <remarks>A sync of the log waits for all that the disk was given before it, so the disk never gets much at once.</remarks>
-/// <param name="finalBytes">See <see cref="IFile.LeaveCache"/>; 0 keeps everything in the cache.</param>
+/// <param name="finalBytes">See <see cref="IFile.SyncBehind"/>; 0 keeps everything in the cache.</param>
 public sealed class BulkWriter(IFile file, long finalBytes)
 {
     public const int UnsyncedBytes = 2 << 20;
@@ -20,10 +20,7 @@ public sealed class BulkWriter(IFile file, long finalBytes)
             Length += part;
             bytes = bytes[part..];
             if (Length % UnsyncedBytes == 0)
-            {
-                file.SyncData();
-                file.LeaveCache(finalBytes);
-            }
+                file.SyncBehind(finalBytes);
         }
     }
 }

@@ -103,6 +103,13 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>For a large file that one thread writes from start to end: begins a <see cref="SyncData"/>, and waits only for the one
+    /// before it. So the disk works beside the writer, and is never given much at once. The next sync of any kind throws the failure of
+    /// this one.</summary>
+    /// <param name="finalBytes">How long the file will be, about. If that will not fit the kernel's cache, what is synced leaves
+    /// it.</param>
+    void SyncBehind(long finalBytes) => SyncData();
+
     /// <summary>Takes an advisory lock that other processes (also a Go etcd) respect.</summary>
     /// <returns>False if another process holds a conflicting one. Released by <see cref="IDisposable.Dispose"/>.</returns>
     bool TryLock(FileLockKind kind);
@@ -117,13 +124,6 @@ public interface IFile : IDisposable
     /// <summary>Gives it the owner, group, mode and ACL of another file, where files have such rights.</summary>
     /// <exception cref="IOException">Some of them could not be given; the others were.</exception>
     void CopyRightsOf(IFile other)
-    {
-    }
-
-    /// <summary>After each sync of a file that is written from start to end: its last megabytes leave the kernel's cache, if the whole
-    /// file will not fit there. A hint: never fails.</summary>
-    /// <param name="finalBytes">How long the file will be, about.</param>
-    void LeaveCache(long finalBytes)
     {
     }
 

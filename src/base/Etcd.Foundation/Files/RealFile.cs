@@ -7,10 +7,13 @@ namespace Etcd.Foundation.Files;
 /// <summary>A file on the machine's own disk, through its descriptor.</summary>
 internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
+    private const long EvictedBytes = 32 << 20;
+
     private static readonly byte[] s_zeroPage = new byte[Environment.SystemPageSize];
 
     private readonly FileUse _use = new(handle);
     private FileLockKind? _lock;
+    private Task _syncBehind = Task.CompletedTask;
 
     public SafeFileHandle Handle { get; } = handle;
 
@@ -78,17 +81,31 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void SyncData()
     {
-        ThreadRules.AssertMayBlock("a file is synced");
+        BeginSync();
         Os.Files.SyncData(Handle, Path);
     }
 
     public void Sync()
     {
-        ThreadRules.AssertMayBlock("a file is synced");
+        BeginSync();
         Os.Files.Sync(Handle, Path);
     }
 
     public void StartSync() => Os.Files.StartSync(Handle);
+
+    public void SyncBehind(long finalBytes)
+    {
+        BeginSync();
+        _syncBehind = Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        void Run()
+        {
+            Os.Files.SyncData(Handle, Path);
+            // Only the end: pages that are mapped stay, and every call would visit them all again.
+            if (finalBytes > PageCache.Bytes)
+                PageCache.Evict(Handle, Math.Max(Length - EvictedBytes, 0), EvictedBytes);
+        }
+    }
 
     public bool TryLock(FileLockKind kind)
     {
@@ -105,14 +122,6 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     {
         if (other is RealFile real)
             Os.Files.CopyRights(real, this);
-    }
-
-    public void LeaveCache(long finalBytes)
-    {
-        // Only the end: pages that are mapped stay, and every call would visit them all again.
-        const long RecentBytes = 32 << 20;
-        if (finalBytes > PageCache.Bytes)
-            PageCache.Evict(Handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
     public void DropCache(long offset, long length) => Os.Files.DropCache(this, offset, length);
@@ -133,10 +142,18 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void Dispose()
     {
+        _syncBehind.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         // Closing is not enough while another thread starts a process: until its exec, the child shares the descriptor and its lock.
         if (_lock is { } kind && !Handle.IsClosed)
             Os.Files.Unlock(Handle, kind);
         Handle.Dispose();
         _use.Dispose();
+    }
+
+    /// <summary>The kernel reports a lost write to only one sync, so the failure of an earlier one must not be passed over.</summary>
+    private void BeginSync()
+    {
+        ThreadRules.AssertMayBlock("a file is synced");
+        _syncBehind.GetAwaiter().GetResult();
     }
 }

@@ -99,7 +99,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         _postedBytes = 0;
         bool isInParts = await snapshot.TrySendPartsAsync(PostPartAsync, _stopping.Token);
         BodyWriter body = SnapshotUpload.BodyOf(snapshot, dialect(), hasDatabase: !isInParts);
-        return await PostAsync(isInParts ? MessagePath : Path, body, _stopping.Token)
+        return await PostAsync(isInParts ? MessagePath : Path, body, length: null, _stopping.Token)
             ? _postedBytes
             : throw new IOException("the receiver no longer has the database");
     }
@@ -108,7 +108,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
     {
         try
         {
-            return await PostAsync(PartPath, (body, token) => body.WriteAsync(part, token).AsTask(), cancellationToken);
+            return await PostAsync(PartPath, (body, token) => body.WriteAsync(part, token).AsTask(), part.Length, cancellationToken);
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
@@ -117,7 +117,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
     }
 
     /// <returns>False if the receiver lacks the parts that came before.</returns>
-    private async Task<bool> PostAsync(string path, BodyWriter writeAsync, CancellationToken cancellationToken)
+    private async Task<bool> PostAsync(string path, BodyWriter writeAsync, long? length, CancellationToken cancellationToken)
     {
         string url = urls.Pick();
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -127,7 +127,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         limit.Progress();
         using HttpRequestMessage request = PeerDialer.Request(HttpMethod.Post, url, path);
         context.Sign(request);
-        var upload = new SnapshotUpload(writeAsync, limit);
+        var upload = new SnapshotUpload(writeAsync, limit, length);
         request.Content = upload;
         try
         {

@@ -15,9 +15,10 @@ internal sealed class SnapshotUpload : HttpContent
     private readonly BodyWriter _writeAsync;
     private readonly StallLimit _limit;
 
-    public SnapshotUpload(BodyWriter writeAsync, StallLimit limit)
+    /// <param name="length">Null if it is not known. A body without chunks costs its receiver much less.</param>
+    public SnapshotUpload(BodyWriter writeAsync, StallLimit limit, long? length)
     {
-        (_writeAsync, _limit) = (writeAsync, limit);
+        (_writeAsync, _limit, Headers.ContentLength) = (writeAsync, limit, length);
         Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
     }
 
@@ -47,7 +48,7 @@ internal sealed class SnapshotUpload : HttpContent
 
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-    // Compat: etcd does not announce the length either.
+    // Compat: etcd does not announce the length of a whole database either.
     protected override bool TryComputeLength(out long length)
     {
         length = 0;

@@ -37,7 +37,7 @@ internal sealed class StorageOpener(
         {
             Observer = commits,
             Keys = options.Keys,
-            ChecksumPath = options.KeepsChecksums ? options.ChecksumPath : null,
+            ChecksumPath = options.KeptChecksumPath,
             Damaged = Damage.Add,
             MaxPendingBytes = () => LogLimits.PendingBytes(options),
         };

@@ -46,6 +46,10 @@ internal sealed class InitialCorruptionCheck(
     /// <summary>Another member was found with other data, and no quorum has confirmed this member's since.</summary>
     public bool FoundDifference => _foundDifference;
 
+    /// <summary>The leader's database has nothing that the leader does not serve already, so clients need not wait for its comparison.
+    /// A founder's may show that the cluster is forming from different snapshots.</summary>
+    public bool TrustsLeadersDatabase => !_isFounder && !_foundDifference;
+
     private ClusterView Cluster => booted.Rooms.Cluster.Current;
 
     private int Quorum => Cluster.Quorum;

@@ -9,7 +9,9 @@ using Etcd.Store.Mvcc;
 namespace Etcd.Server.Encrypting;
 
 /// <summary>Has the database copied with the current data key, if disk and quota have room. One thread at a time.</summary>
-internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defragmenter, DiskReserve reserve, MemberOptions options)
+/// <param name="isCatchingUp">No copy begins meanwhile: it would take the disk from a member that its cluster is waiting for.</param>
+internal sealed class DatabaseRewrite(
+    BatchingBackend backend, Defragmenter defragmenter, DiskReserve reserve, Func<bool> isCatchingUp, MemberOptions options)
 {
     private Task? _copy;
     private EncryptionProblem? _problem;
@@ -36,7 +38,7 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
         // Or each attempt would take half of the room that the last has left.
         if (_hasGivenWay && MvccStore.IsCompacting(backend))
             return _problem;
-        if (_problem is null && _copy is null && (_problem = FindLackOfRoom()) is null)
+        if (_problem is null && _copy is null && !isCatchingUp() && (_problem = FindLackOfRoom()) is null)
             _copy = defragmenter.RewriteAsync();
         return _problem;
     }

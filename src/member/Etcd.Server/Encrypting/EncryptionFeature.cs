@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Capabilities;
+using Etcd.Server.Joining;
 using Etcd.Server.Snapshots;
 using Etcd.Store;
 
@@ -11,13 +12,13 @@ internal static class EncryptionFeature
 {
     /// <param name="status">The member's, which also covers its archive.</param>
     /// <returns>Null without <c>--encryption-key</c>.</returns>
-    public static KeyRotation? Attach(MemberParts member, Func<EncryptionStatus> status)
+    public static KeyRotation? Attach(MemberParts member, ClusterEntry entry, Func<EncryptionStatus> status)
     {
         (MemberOptions options, StoreRooms rooms) = (member.Options, member.Booted.Rooms);
         if (options.Keys.IsEmpty)
             return null;
         Logger log = member.Log.For("server/encryption");
-        var database = new DatabaseRewrite(rooms.Backend, member.Upkeep.Defragmenter, member.Reserve, options);
+        var database = new DatabaseRewrite(rooms.Backend, member.Upkeep.Defragmenter, member.Reserve, () => entry.IsCatchingUp, options);
         var snapshot = new FreshSnapshot(member.Booted.Log, member.Snapshots, member.Apply, member.Applied, member.Proposer, log);
         var peers = new PeerKeys(options.Keys, member.Peers);
         var rotation = new KeyRotation(

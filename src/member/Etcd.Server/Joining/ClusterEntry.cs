@@ -1,10 +1,12 @@
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
+using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
+using Etcd.Server.Loop;
 using Etcd.Server.Publishing;
 using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
@@ -16,10 +18,11 @@ namespace Etcd.Server.Joining;
 /// <summary>A member's way from its start to serving clients, and how far it has come. Thread-safe.</summary>
 /// <remarks><code>
 /// apply an entry of a leader ─→ publish name and client URLs ─→ compare the data with the other members ─→ look for a fence ─→ ready
-/// </code></remarks>
+/// </code>
+/// A member that has just received the leader's database compares it while it serves.</remarks>
 internal sealed class ClusterEntry(
-    BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, InitialCorruptionCheck check,
-    MemberOptions options, LogInbox wal, FenceGate fence, TokenProvider tokens, TimeProvider clock, Logger log)
+    BootedMember booted, AppliedPosition applied, RaftView view, EmptyLogGuard guard, Publisher publisher, InitialCorruptionCheck check,
+    MemberOptions options, LogInbox wal, FenceGate fence, TokenProvider tokens, Jobs jobs, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
@@ -28,7 +31,10 @@ internal sealed class ClusterEntry(
 
     private volatile bool _isReady;
 
-    public Readiness Readiness => _isReady ? Readiness.Ready : ReadinessByItself();
+    public Readiness Readiness => _isReady && !check.FoundDifference ? Readiness.Ready : ReadinessByItself();
+
+    /// <summary>It has a leader, and will serve as soon as it has that leader's state.</summary>
+    public bool IsCatchingUp => !_isReady && !check.FoundDifference && view.LeaderId != RaftIds.None;
 
     private StoredMember? Self => booted.Rooms.Cluster.Current.Find(booted.MemberId);
 
@@ -44,7 +50,12 @@ internal sealed class ClusterEntry(
         // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.
         // Without the token: a cancelled delay would end the wait on a thread of the pool, outside the simulator.
         await Task.WhenAny(publishing, Task.Delay(options.ElectionTimeout, clock, CancellationToken.None));
-        await check.AfterJoiningAsync(stopping);
+        Task comparing = check.AfterJoiningAsync(stopping);
+        await Task.WhenAny(comparing, publishing);
+        if (applied.SnapshotIndex > 0 && check.TrustsLeadersDatabase)
+            _ = jobs.AttemptAsync("comparison with the other members", () => comparing);
+        else
+            await comparing;
         await publishing;
         for (long started = clock.GetTimestamp(); fence.IsUndecided;)
             await clock.PauseAsync(started, stopping);

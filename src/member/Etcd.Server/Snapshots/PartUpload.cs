@@ -52,7 +52,7 @@ internal sealed class PartUpload(
         if (plain.IsEmpty)
             return 0;
         _packed = _packed with { Offset = _packed.End, Bytes = plain.Length, Crc = Crc32C.Update(_packed.Crc, plain) };
-        return _packed.Encode(plain, encoded);
+        return _packed.Encode(plain, encoded, isEncrypted: !options.Keys.IsEmpty);
     });
 
     /// <remarks>The database grows while its old state is held. So a part is tried only for as long as it would take to begin

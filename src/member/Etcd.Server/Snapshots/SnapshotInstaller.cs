@@ -14,7 +14,9 @@ namespace Etcd.Server.Snapshots;
 /// snapshot. <see cref="Storage.LogWriter"/> then makes the .snap file, its log record and the hard state durable. Only then does this
 /// class rename the file to the database's name. After a crash in between, the next boot finds the record and the file, and finishes the
 /// job.</remarks>
-internal sealed class SnapshotInstaller(IFileSystem files, StoreRooms rooms, StateMachine machine, SnapshotDirectory directory, WorkMeter meter, TimeProvider clock, Logger log)
+internal sealed class SnapshotInstaller(
+    IFileSystem files, StoreRooms rooms, StateMachine machine, SnapshotDirectory directory, SnapshotReceiver receiver, WorkMeter meter,
+    TimeProvider clock, Logger log)
 {
     /// <exception cref="CorruptException">The received database or document cannot be read.</exception>
     public void Install(Snapshot snapshot) => meter.Measure(MemberWork.SnapshotInstallation, () => Replace(snapshot));
@@ -29,7 +31,7 @@ internal sealed class SnapshotInstaller(IFileSystem files, StoreRooms rooms, Sta
         FailPoint.Reach("applyBeforeOpenSnapshot");
         rooms.Mvcc.Reload(() =>
         {
-            rooms.Backend.ReplaceDatabase(received);
+            rooms.Backend.ReplaceDatabase(received, receiver.TakeKnownPages(metadata.Index));
             FailPoint.Reach("applyAfterOpenSnapshot");
             rooms.Leases.Reload();
             rooms.Auth.Reload(); // Before the keys: watchers must be checked against the rights that came with them.

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
@@ -22,7 +22,11 @@ internal sealed class SnapshotReceiver(
     private static readonly TimeSpan s_rejectionLife = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-    private IncomingDatabase? _incoming;
+
+    /// <summary>Two leaders may send the same index, and <see cref="_arrived"/> must describe the file that gets the name.</summary>
+    private readonly Lock _completing = new();
+    private Transfer? _incoming;
+    private Arrived? _arrived;
     private SnapshotPart _last;
     private long _lastAt;
     private volatile Rejection? _withoutRoom;
@@ -31,7 +35,7 @@ internal sealed class SnapshotReceiver(
     /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotDatabaseAsync"/>
     public async Task<long> SaveAsync(ulong index, Stream database, CancellationToken cancellationToken)
     {
-        using IncomingDatabase incoming = directory.ReceiveDatabase();
+        using Transfer incoming = BeginTransfer(isFromOurs: false);
         byte[] buffer = new byte[BulkWriter.UnsyncedBytes];
         int read;
         try
@@ -43,11 +47,11 @@ internal sealed class SnapshotReceiver(
         catch (IOException full) when (DiskErrors.IsNoSpace(full))
         {
             // A stream does not say how long it is.
-            ReportNoRoom($"the disk was full after {incoming.Length} bytes of the database");
+            ReportNoRoom($"the disk was full after {incoming.File.Length} bytes of the database");
             throw;
         }
         _withoutRoom = null;
-        return incoming.Length;
+        return incoming.File.Length;
     }
 
     /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotPartAsync"/>
@@ -56,6 +60,12 @@ internal sealed class SnapshotReceiver(
 
     public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
 
+    /// <summary>What was learned of that database while it arrived. Only the first call gets it.</summary>
+    public KnownPages? TakeKnownPages(ulong index) =>
+        _arrived is { } arrived && arrived.Index == index && Interlocked.CompareExchange(ref _arrived, null, arrived) == arrived
+            ? arrived.Pages
+            : null;
+
     public IEnumerable<HealthProblem> FindProblems() => _withoutRoom is { } last && clock.GetElapsedTime(last.At) < s_rejectionLife
         ? [new(Severity.Error, "has no room for the leader's snapshot") { Cause = last.Cause, Fix = MakeRoom }]
         : [];
@@ -63,6 +73,8 @@ internal sealed class SnapshotReceiver(
     /// <summary>Called regularly: deletes what a sender has left unfinished, or what this member has got in another way.</summary>
     public void Look(ulong appliedIndex)
     {
+        if (_arrived is { } arrived && arrived.Index <= appliedIndex)
+            TakeKnownPages(arrived.Index);
         if (!_lock.TryEnter())
             return;
         try
@@ -112,8 +124,11 @@ internal sealed class SnapshotReceiver(
             ReportNoRoom(cause);
             throw new IOException($"no space left on device: {cause}");
         }
-        (_incoming, _lastAt, _withoutRoom) = (directory.ReceiveDatabase(), clock.GetTimestamp(), null);
+        (_incoming, _lastAt, _withoutRoom) = (BeginTransfer(isFromOurs: true), clock.GetTimestamp(), null);
     }
+
+    private Transfer BeginTransfer(bool isFromOurs) =>
+        new(directory.ReceiveDatabase(), new BoltArrival(files, options.KeptChecksumPath, hasBlankFreePages: isFromOurs));
 
     private void ReportNoRoom(string cause)
     {
@@ -122,24 +137,16 @@ internal sealed class SnapshotReceiver(
         _withoutRoom = new Rejection(cause, clock.GetTimestamp());
     }
 
-    private void Append(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
+    private void Append(Transfer incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(part.Bytes);
-        Span<byte> plain = buffer.AsSpan(0, part.Bytes);
-        try
-        {
-            if (!SnapshotPart.TryUnpack(encoded, plain) || Crc32C.Update(_last.Crc, plain) != part.Crc)
-                throw new IOException("the database was damaged on its way");
-            Write(incoming, part, plain, cancellationToken);
-            (_last, _lastAt) = (part, clock.GetTimestamp());
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        Span<byte> plain = incoming.Buffer(part.Bytes);
+        if (!SnapshotPart.TryUnpack(encoded, plain) || Crc32C.Update(_last.Crc, plain) != part.Crc)
+            throw new IOException("the database was damaged on its way");
+        Write(incoming, part, plain, cancellationToken);
+        (_last, _lastAt) = (part, clock.GetTimestamp());
     }
 
-    private void Write(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
+    private void Write(Transfer incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
     {
         try
         {
@@ -160,7 +167,7 @@ internal sealed class SnapshotReceiver(
 
     private void Drop()
     {
-        (IncomingDatabase? incoming, _incoming, _last) = (_incoming, null, default);
+        (IncomingDatabase? incoming, _incoming, _last) = (_incoming?.File, null, default);
         try
         {
             incoming?.Dispose();
@@ -173,10 +180,10 @@ internal sealed class SnapshotReceiver(
     }
 
     /// <summary>Opens the key first, before raft hears of the snapshot: from then on the member has given up its own state.</summary>
-    private string Complete(IncomingDatabase incoming, ulong index, CancellationToken cancellationToken)
+    private void Complete(Transfer incoming, ulong index, CancellationToken cancellationToken)
     {
         // The file of an earlier transfer stays, and may have another key.
-        string path = HasDatabase(index) ? directory.DatabasePath(index) : incoming.TemporaryPath;
+        string path = HasDatabase(index) ? directory.DatabasePath(index) : incoming.File.TemporaryPath;
         try
         {
             if (DatabasePeek.ReadKeyHeader(files, path) is { } header)
@@ -187,8 +194,32 @@ internal sealed class SnapshotReceiver(
             log.Error("rejected the leader's snapshot", LogField.Error(failure), ("fix", failure.Fix));
             throw new IOException(failure.Message, failure);
         }
-        return incoming.Complete(index);
+        lock (_completing)
+        {
+            if (!HasDatabase(index))
+                _arrived = new Arrived(index, incoming.Pages.Finish());
+            incoming.File.Complete(index);
+        }
     }
+
+    private sealed record Transfer(IncomingDatabase File, BoltArrival Pages) : IDisposable
+    {
+        private byte[] _buffer = [];
+
+        /// <summary>Not from the shared pool, which would leave each one with the short-lived thread that returns it.</summary>
+        public Span<byte> Buffer(int bytes) =>
+            (_buffer.Length >= bytes ? _buffer : _buffer = GC.AllocateUninitializedArray<byte>(bytes)).AsSpan(0, bytes);
+
+        public void Write(ReadOnlySpan<byte> bytes)
+        {
+            Pages.Add(bytes);
+            File.Write(bytes);
+        }
+
+        public void Dispose() => File.Dispose();
+    }
+
+    private sealed record Arrived(ulong Index, KnownPages? Pages);
 
     private sealed record Rejection(string Cause, long At);
 }

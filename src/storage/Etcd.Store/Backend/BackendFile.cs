@@ -39,13 +39,13 @@ internal sealed class BackendFile : IDisposable
 
     /// <summary>Only between commits. After a failure it is unknown which of the two files has the name.</summary>
     /// <param name="newFile">A complete database file in the same directory; renamed.</param>
-    /// <param name="writer">What has written it, if it is a copy of this one.</param>
-    public CommittedPages Replace(string newFile, BoltRewrite? writer)
+    /// <param name="known">From what has written it.</param>
+    public CommittedPages Replace(string newFile, KnownPages? known)
     {
         Files.Rename(newFile, Path);
         Files.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
         BoltDatabase old = _database;
-        (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options, writer);
+        (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options, known);
         _database.OnPoisoned(_failed);
         old.Dispose();
         SaveChecksums();

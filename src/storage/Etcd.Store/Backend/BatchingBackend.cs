@@ -188,7 +188,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>Puts another database file in the place of this one, as received from the leader. Everything that is pending
     /// is dropped. The rooms above have to read their state again. Between entries.</summary>
     /// <param name="newFile">A complete database file in the same directory; renamed.</param>
-    public void ReplaceDatabase(string newFile)
+    /// <param name="known">What was learned of it while it arrived.</param>
+    public void ReplaceDatabase(string newFile, KnownPages? known = null)
     {
         Owner.Assert();
         using (LockCommits())
@@ -196,7 +197,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             Invariant.Holds(!_pending.IsInEntry, "the database cannot be replaced inside an entry");
             Generation++;
             _pending.Drop();
-            ReplaceFile(newFile, writer: null);
+            ReplaceFile(newFile, known, isCopy: false);
             _pending.Applied = DatabaseSchema.ReadPosition(_pending.Pages, File.Path);
         }
     }
@@ -351,13 +352,13 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     /// <summary>Puts another file in the place of this one, under what is pending. Inside <see cref="BetweenCommits"/>.</summary>
-    internal void ReplaceFile(string newFile, BoltRewrite? writer)
+    internal void ReplaceFile(string newFile, KnownPages? known, bool isCopy)
     {
         // Whoever closes a deleted file last waits until its blocks are free, and that must not be a reader or a commit.
         IFile? replaced = File.TryOpenAgain();
         try
         {
-            _pending.ShowOtherFile(File.Replace(newFile, writer));
+            _pending.ShowOtherFile(File.Replace(newFile, known));
             if (replaced is not null)
                 Discard(replaced);
         }
@@ -365,7 +366,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         {
             replaced?.Dispose();
             // A copy that could not take the name has changed nothing.
-            if (writer is null || failure is not FileInUseException || !File.Files.FileExists(newFile))
+            if (!isCopy || failure is not FileInUseException || !File.Files.FileExists(newFile))
                 Fail(failure);
             throw;
         }

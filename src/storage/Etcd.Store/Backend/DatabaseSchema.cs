@@ -17,13 +17,13 @@ internal static class DatabaseSchema
 
     /// <summary>Opens or creates the file and creates the buckets that are missing.</summary>
     /// <exception cref="KeyException">The file is encrypted, and the keys do not open it.</exception>
-    /// <param name="writer">What has just written the file; null if nothing in this process has.</param>
+    /// <param name="known">From what has just written the file; null if nothing in this process has.</param>
     public static (BoltDatabase Database, CommittedPages Pages) Open(
-        IFileSystem files, string path, BackendOptions options, BoltRewrite? writer = null)
+        IFileSystem files, string path, BackendOptions options, KnownPages? known = null)
     {
         // As etcd: enough address space that a database within its quota is never mapped anew.
         long mapBytes = options.QuotaBackendBytes > 0 ? options.QuotaBackendBytes + (options.QuotaBackendBytes / 10) : DefaultMapBytes;
-        BoltDatabase database = OpenFile(files, path, writer, new BoltOptions
+        BoltDatabase database = OpenFile(files, path, known, new BoltOptions
         {
             InitialMapBytes = mapBytes,
             LockTimeout = LockPatience,
@@ -49,11 +49,11 @@ internal static class DatabaseSchema
         }
     }
 
-    private static BoltDatabase OpenFile(IFileSystem files, string path, BoltRewrite? writer, BoltOptions options)
+    private static BoltDatabase OpenFile(IFileSystem files, string path, KnownPages? known, BoltOptions options)
     {
         try
         {
-            return writer?.Open(path, options) ?? BoltDatabase.Open(files, path, options);
+            return BoltDatabase.Open(files, path, options, known, CancellationToken.None);
         }
         catch (BoltException exception) when (exception.Error == BoltError.LockTimeout)
         {

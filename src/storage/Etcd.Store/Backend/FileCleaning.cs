@@ -131,10 +131,11 @@ public static class FileCleaning
     {
         Planted.Bug("DefragmentationDropsPending", backend.DropPending);
         Commit(backend);
+        KnownPages known;
         using (BoltReadTransaction reading = source.BeginRead())
-            copy.Finish(reading);
+            known = copy.Finish(reading);
         FailPoint.Reach("defragBeforeRename");
-        backend.ReplaceFile(path, copy);
+        backend.ReplaceFile(path, known, isCopy: true);
         return true;
     }
 

@@ -35,6 +35,19 @@ public sealed partial class LargeFileTests
     }
 
     [Fact]
+    [OnlyOn(OsKind.Linux, "a file that cannot be synced")]
+    public void SyncBehind_ThatFails_FailsEveryLaterSync()
+    {
+        using IFile file = RealFileSystem.Instance.OpenFile("/dev/null", FileOpenMode.ReadWrite);
+
+        file.SyncBehind(finalBytes: 0);
+
+        IOException failure = Assert.Throws<IOException>(() => file.SyncBehind(finalBytes: 0));
+        Assert.Same(failure, Assert.Throws<IOException>(file.SyncData));
+        Assert.Same(failure, Assert.Throws<IOException>(file.Sync));
+    }
+
+    [Fact]
     public void RequireRoom_ForMoreThanIsFree_FailsAsAFullDiskDoes()
     {
         var disk = new CrashDisk(1) { ReportedFreeBytes = 5_000_000 };
@@ -54,6 +67,7 @@ public sealed partial class LargeFileTests
         using var folder = new TempDirectory();
         using IFile file = RealFileSystem.Instance.OpenFile(folder.Combine("db"), FileOpenMode.Truncate);
         new BulkWriter(file, finalBytes: long.MaxValue).Append(new byte[Bytes]);
+        file.SyncData();
         using IFileMapping map = file.Map(Bytes);
         long Missing(long offset, long length) => CountMissingBytes(map, offset, length);
         bool IsZero(long offset) => !new ReadOnlySpan<byte>(map.Pointer + offset, Megabyte).ContainsAnyExcept((byte)0);

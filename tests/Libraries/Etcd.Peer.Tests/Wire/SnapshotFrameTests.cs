@@ -41,7 +41,7 @@ public sealed class SnapshotFrameTests
         var limit = new StallLimit(cancel, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         long before = GC.GetAllocatedBytesForCurrentThread();
         var snapshot = new OutgoingSnapshot(s_message, store.Capture(), 0, static (_, _) => Task.CompletedTask, static () => { });
-        using var upload = new SnapshotUpload(SnapshotUpload.BodyOf(snapshot, WireDialect.V37, hasDatabase: true), limit);
+        using var upload = new SnapshotUpload(SnapshotUpload.BodyOf(snapshot, WireDialect.V37, hasDatabase: true), limit, length: null);
         await upload.CopyToAsync(Stream.Null);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 1, snapshot.Document.Length / 4);
     }

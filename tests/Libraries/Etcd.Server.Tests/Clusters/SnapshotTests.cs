@@ -2,6 +2,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Feed;
+using Etcd.Server.Tests.Joining;
 using Etcd.Store.Membership;
 using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
@@ -12,6 +13,26 @@ namespace Etcd.Server.Tests.Clusters;
 public sealed class SnapshotTests
 {
     private static TestCluster NewCluster() => new() { Settings = static options => options with { SnapshotCount = 20, SnapshotCatchUpEntries = 5 } };
+
+    [Fact]
+    public async Task NewMember_WithTheLeadersDatabase_ServesWhileItCompares_AndExitsIfItDiffers()
+    {
+        await using TestCluster cluster = NewCluster();
+        await cluster.StartAsync("a", "b", "c");
+        for (int i = 0; i < 100; i++)
+            await cluster["a"].PutSoonAsync($"k{i}");
+        await cluster["a"].ChangeMembershipAsync(new(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("d")]), CancellationToken.None);
+        var hashed = new TaskCompletionSource();
+        cluster.Network.DelaysHash = (_, token) => hashed.Task.WaitAsync(token);
+        cluster.Network.Tampers = static (_, hash) => hash with { Hash = hash.Hash + 1 };
+
+        Member added = await cluster.StartOneAsync("d", TestCluster.InitialCluster("a", "b", "c", "d"), joins: true);
+
+        await Wait.UntilAsync(() => added.IsReady, "it waits for the hashes");
+        hashed.SetResult();
+        Assert.EndsWith("found data inconsistency with peers", (await added.RefusalAsync()).Message, StringComparison.Ordinal);
+        Assert.NotEqual(Readiness.Ready, added.Readiness);
+    }
 
     [Fact]
     public async Task Member_FarBehind_GetsASnapshotAndGoesOn()

@@ -46,7 +46,8 @@ internal static class AuthRecords
 
     public static void Store(IBackend backend, User user) => backend.Put(Bucket.AuthUsers, user.Name.Memory, user.ToByteArray());
 
-    public static void Store(IBackend backend, StoredRole role) => backend.Put(Bucket.AuthRoles, role.Name.Memory, new RoleRecord(role).Memory);
+    public static void Store(IBackend backend, StoredRole role) =>
+        backend.Put(Bucket.AuthRoles, role.Name.Memory, new RoleRecord(role).Memory);
 
     public static void Delete(IBackend backend, User user) => backend.Delete(Bucket.AuthUsers, user.Name.Memory);
 

@@ -4,8 +4,8 @@ using Google.Protobuf;
 
 namespace Etcd.Store.Auth;
 
-/// <summary>A role with its permissions. Immutable. A changed role shares the other permissions with the old one, so a change takes about as
-/// long in a large role as in a small one.</summary>
+/// <summary>A role with its permissions. Immutable. A changed role shares the other permissions with the old one, so a change takes about
+/// as long in a large role as in a small one.</summary>
 public sealed class StoredRole
 {
     internal StoredRole(ByteString name, IReadOnlyList<Permission> permissions)
@@ -25,7 +25,8 @@ public sealed class StoredRole
     public int EncodedBytes { get; }
 
     /// <summary>The permissions whose range begins at a key.</summary>
-    public IReadOnlyList<Permission> PermissionsAt(ByteString key) => Find(key) is var (start, end) ? KeyPermission.GetRange(start, end - start) : [];
+    public IReadOnlyList<Permission> PermissionsAt(ByteString key) =>
+        Find(key) is var (start, end) ? KeyPermission.GetRange(start, end - start) : [];
 
     public Role ToMessage() => new() { Name = Name, KeyPermission = { KeyPermission } };
 

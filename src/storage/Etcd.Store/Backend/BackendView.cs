@@ -100,7 +100,9 @@ internal sealed class BackendView
     /// <summary>The record at a place that was found in this view.</summary>
     /// <param name="buffer">Null at first. The result is valid until it is used again.</param>
     public ReadOnlySpan<byte> RecordAt(scoped in RecordPlace place, scoped ref byte[]? buffer, Span<byte> room = default) =>
-        place.Batch == RecordPlace.InPages ? _pages.RecordAt(place.InPage, ref buffer, room) : Batches[place.Batch].Records[place.Index].Value.Span;
+        place.Batch == RecordPlace.InPages
+            ? _pages.RecordAt(place.InPage, ref buffer, room)
+            : Batches[place.Batch].Records[place.Index].Value.Span;
 
     /// <summary>Which batch a record of that revision would be in.</summary>
     /// <returns>False if it can only be in the pages.</returns>

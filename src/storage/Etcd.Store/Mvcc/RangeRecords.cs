@@ -225,7 +225,8 @@ internal sealed class RangeRecords(BackendView view, KeyList? keys, int field) :
 
     /// <summary>Reads and verifies a part of a record. Only a small response, which is written at once, relies on the check that was made
     /// when its records were located. While a response waits, its pages may leave the cache and come back damaged.</summary>
-    private ReadOnlySpan<byte> PartAt(scoped in RecordPlace place, int start, int bytes, scoped ref byte[]? buffer, Span<byte> room = default)
+    private ReadOnlySpan<byte> PartAt(
+        scoped in RecordPlace place, int start, int bytes, scoped ref byte[]? buffer, Span<byte> room = default)
     {
         if (place.Batch == IsKept)
             return _kept![place.Index].AsSpan(start, bytes);

@@ -12,7 +12,7 @@ public sealed class PlatformTests
     private static readonly string[] s_bindings =
     [
         "apps/cfssl/Store/SystemSqlite.cs",
-        "src/base/Etcd.Cryptography/Aes256Gcm.cs",
+        "src/base/Etcd.Cryptography/GcmProvider.cs",
         "src/base/Etcd.Cryptography/EncryptedKeys/EncryptedPkcs8.cs",
         "src/base/Etcd.Cryptography/OpenSslKey.cs",
         "src/base/Etcd.Cryptography/OpenSslLibrary.cs",

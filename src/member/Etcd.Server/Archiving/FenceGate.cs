@@ -113,7 +113,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
 
     private Verdict Judge(AuthView view, ImmutableList<string> seen)
     {
-        IEnumerable<string> ids = _roles.RecordedIn(view.Roles.Keys).Union(seen, StringComparer.Ordinal);
+        IEnumerable<string> ids = _roles.RecordedIn(view.RolesStartingWith(_roles.Fenced(""))).Union(seen, StringComparer.Ordinal);
         return new Verdict(view, seen, [.. ids.Where(id => !view.Roles.ContainsKey(_roles.Lifted(id)))]);
     }
 

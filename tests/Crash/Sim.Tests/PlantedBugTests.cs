@@ -60,11 +60,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(PlantedBug.TokenSurvivesPasswordChange), "rights: wrong response")]
     public void Bug_IsFoundByASeedThatPassesWithoutIt(string bug, string check)
     {
-        RunPlan? failing = Enumerable.Range(1, int.MaxValue)
-            .Select(seed => RunPlan.For((ulong)seed, bug: Enum.Parse<PlantedBug>(bug)))
+        PlantedBug planted = Enum.Parse<PlantedBug>(bug);
+        IEnumerable<RunPlan> suitable = Enumerable.Range(1, int.MaxValue)
+            .Select(seed => RunPlan.For((ulong)seed, bug: planted))
             .Where(SuitablePlans.MayReachItsBug)
-            .Take(MostSeeds)
-            .OrderBy(static plan => plan.Seed != SuitablePlans.LastFinderOf(plan.Bug))
+            .Take(MostSeeds);
+
+        RunPlan? failing = (SuitablePlans.LastFinderOf(planted) is { } last ? suitable.Prepend(RunPlan.For(last, bug: planted)) : suitable)
             .FirstOrDefault(plan => ClusterRun.Run(plan).Findings.Any(found => found.Check.StartsWith(check, StringComparison.Ordinal)));
 
         Assert.NotNull(failing);

@@ -31,21 +31,21 @@ internal static class SuitablePlans
         _ => true,
     };
 
-    /// <summary>The seed that is tried first, for bugs that take long to find. If it no longer finds its bug, the test only takes
-    /// longer, and prints the seed that does.</summary>
-    public static ulong LastFinderOf(PlantedBug? bug) => bug switch
+    /// <summary>The seed that is tried first, for bugs that take long to find. If it no longer finds its bug, the test tries
+    /// others, and prints the seed that does. If none does, <c>./dev sim --bug NAME --minutes 5</c> finds a new one.</summary>
+    public static ulong? LastFinderOf(PlantedBug bug) => bug switch
     {
-        PlantedBug.CompactionDropsTombstone => 59,
-        PlantedBug.DatabaseAheadOfLog => 11,
+        PlantedBug.CompactionDropsTombstone => 209,
+        PlantedBug.DatabaseAheadOfLog => 28,
         PlantedBug.ExpiredCandidateWins => 17,
         PlantedBug.LocalReadAfterCrash => 3,
         PlantedBug.ProposesAppliedRequestAgain => 30,
-        PlantedBug.ReadsAloneDuringPromotion => 112,
+        PlantedBug.ReadsAloneDuringPromotion => 35,
         PlantedBug.RotationDoesNotWaitForClients => 20,
-        PlantedBug.ShareIsZero => 91,
+        PlantedBug.ShareIsZero => 88,
         PlantedBug.TransferWithoutEvidence => 58,
         PlantedBug.StalledLeaderExpiresLeases => 328,
-        _ => 0,
+        _ => null,
     };
 
     private static int Count(RunPlan plan, FaultKind kind) => plan.Faults.Count(fault => fault.Kind == kind);

@@ -21,7 +21,7 @@ public sealed class BoltRewrite : IDisposable
     /// <summary>Set before the first record is copied. Null copies records as they are.</summary>
     public IRewriteConverter? Converter { get; set; }
 
-    /// <summary>Copies the next records of the large bucket, and begins to sync them.</summary>
+    /// <summary>Copies the next records of the large bucket, and syncs them.</summary>
     /// <param name="source">The state of the last call, or a later one. No record of the bucket was changed or deleted in between.</param>
     /// <param name="maxBytes">How much to copy, about.</param>
     /// <returns>False if the copy has all records of this state.</returns>
@@ -48,8 +48,10 @@ public sealed class BoltRewrite : IDisposable
         }
         transaction.Commit();
         _lastKey = last.IsEmpty ? null : last.ToArray();
+        // Not SyncBehind: on a disk that never rests, the log's syncs take longer.
         if (!_noSync)
-            _target.File.SyncBehind(source.SizeBytes);
+            _target.File.SyncData();
+        _target.File.LeaveCache(source.SizeBytes);
         return isAt;
     }
 

@@ -106,8 +106,7 @@ public interface IFile : IDisposable
     /// <summary>For a large file that one thread writes from start to end: begins a <see cref="SyncData"/>, and waits only for the one
     /// before it. So the disk works beside the writer, and is never given much at once. The next sync of any kind throws the failure of
     /// this one.</summary>
-    /// <param name="finalBytes">How long the file will be, about. If that will not fit the kernel's cache, what is synced leaves
-    /// it.</param>
+    /// <param name="finalBytes">For the <see cref="LeaveCache"/> that follows.</param>
     void SyncBehind(long finalBytes) => SyncData();
 
     /// <summary>Takes an advisory lock that other processes (also a Go etcd) respect.</summary>
@@ -124,6 +123,13 @@ public interface IFile : IDisposable
     /// <summary>Gives it the owner, group, mode and ACL of another file, where files have such rights.</summary>
     /// <exception cref="IOException">Some of them could not be given; the others were.</exception>
     void CopyRightsOf(IFile other)
+    {
+    }
+
+    /// <summary>After each sync of a file that is written from start to end: its last megabytes leave the kernel's cache, if the whole
+    /// file will not fit there. A hint: never fails.</summary>
+    /// <param name="finalBytes">How long the file will be, about.</param>
+    void LeaveCache(long finalBytes)
     {
     }
 

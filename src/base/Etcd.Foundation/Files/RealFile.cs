@@ -7,8 +7,6 @@ namespace Etcd.Foundation.Files;
 /// <summary>A file on the machine's own disk, through its descriptor.</summary>
 internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
-    private const long EvictedBytes = 32 << 20;
-
     private static readonly byte[] s_zeroPage = new byte[Environment.SystemPageSize];
 
     private readonly FileUse _use = new(handle);
@@ -101,9 +99,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         void Run()
         {
             Os.Files.SyncData(Handle, Path);
-            // Only the end: pages that are mapped stay, and every call would visit them all again.
-            if (finalBytes > PageCache.Bytes)
-                PageCache.Evict(Handle, Math.Max(Length - EvictedBytes, 0), EvictedBytes);
+            LeaveCache(finalBytes);
         }
     }
 
@@ -122,6 +118,14 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     {
         if (other is RealFile real)
             Os.Files.CopyRights(real, this);
+    }
+
+    public void LeaveCache(long finalBytes)
+    {
+        // Only the end: pages that are mapped stay, and every call would visit them all again.
+        const long RecentBytes = 32 << 20;
+        if (finalBytes > PageCache.Bytes)
+            PageCache.Evict(Handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
     public void DropCache(long offset, long length) => Os.Files.DropCache(this, offset, length);

@@ -22,10 +22,7 @@ internal sealed class SnapshotReceiver(
     private static readonly TimeSpan s_rejectionLife = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-
-    /// <summary>Two leaders may send the same index, and <see cref="_arrived"/> must describe the file that gets the name.</summary>
-    private readonly Lock _completing = new();
-    private Transfer? _incoming;
+    private SnapshotTransfer? _incoming;
     private Arrived? _arrived;
     private SnapshotPart _last;
     private long _lastAt;
@@ -35,7 +32,7 @@ internal sealed class SnapshotReceiver(
     /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotDatabaseAsync"/>
     public async Task<long> SaveAsync(ulong index, Stream database, CancellationToken cancellationToken)
     {
-        using Transfer incoming = BeginTransfer(isFromOurs: false);
+        using SnapshotTransfer incoming = BeginTransfer(isFromOurs: false);
         byte[] buffer = new byte[BulkWriter.UnsyncedBytes];
         int read;
         try
@@ -60,11 +57,9 @@ internal sealed class SnapshotReceiver(
 
     public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
 
-    /// <summary>What was learned of that database while it arrived. Only the first call gets it.</summary>
+    /// <summary>What was learned of that database while it arrived. Only the first call gets it; an open can do without.</summary>
     public KnownPages? TakeKnownPages(ulong index) =>
-        _arrived is { } arrived && arrived.Index == index && Interlocked.CompareExchange(ref _arrived, null, arrived) == arrived
-            ? arrived.Pages
-            : null;
+        Interlocked.Exchange(ref _arrived, null) is { } arrived && arrived.Index == index ? arrived.Pages : null;
 
     public IEnumerable<HealthProblem> FindProblems() => _withoutRoom is { } last && clock.GetElapsedTime(last.At) < s_rejectionLife
         ? [new(Severity.Error, "has no room for the leader's snapshot") { Cause = last.Cause, Fix = MakeRoom }]
@@ -73,12 +68,12 @@ internal sealed class SnapshotReceiver(
     /// <summary>Called regularly: deletes what a sender has left unfinished, or what this member has got in another way.</summary>
     public void Look(ulong appliedIndex)
     {
-        if (_arrived is { } arrived && arrived.Index <= appliedIndex)
-            TakeKnownPages(arrived.Index);
         if (!_lock.TryEnter())
             return;
         try
         {
+            if (_arrived?.Index <= appliedIndex)
+                _arrived = null;
             if (clock.GetElapsedTime(_lastAt) >= IdleLimit || _last.Index <= appliedIndex)
                 Drop();
         }
@@ -127,7 +122,7 @@ internal sealed class SnapshotReceiver(
         (_incoming, _lastAt, _withoutRoom) = (BeginTransfer(isFromOurs: true), clock.GetTimestamp(), null);
     }
 
-    private Transfer BeginTransfer(bool isFromOurs) =>
+    private SnapshotTransfer BeginTransfer(bool isFromOurs) =>
         new(directory.ReceiveDatabase(), new BoltArrival(files, options.KeptChecksumPath, hasBlankFreePages: isFromOurs));
 
     private void ReportNoRoom(string cause)
@@ -137,7 +132,7 @@ internal sealed class SnapshotReceiver(
         _withoutRoom = new Rejection(cause, clock.GetTimestamp());
     }
 
-    private void Append(Transfer incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
+    private void Append(SnapshotTransfer incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
     {
         Span<byte> plain = incoming.Buffer(part.Bytes);
         if (!SnapshotPart.TryUnpack(encoded, plain) || Crc32C.Update(_last.Crc, plain) != part.Crc)
@@ -146,7 +141,7 @@ internal sealed class SnapshotReceiver(
         (_last, _lastAt) = (part, clock.GetTimestamp());
     }
 
-    private void Write(Transfer incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
+    private void Write(SnapshotTransfer incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
     {
         try
         {
@@ -180,7 +175,7 @@ internal sealed class SnapshotReceiver(
     }
 
     /// <summary>Opens the key first, before raft hears of the snapshot: from then on the member has given up its own state.</summary>
-    private void Complete(Transfer incoming, ulong index, CancellationToken cancellationToken)
+    private void Complete(SnapshotTransfer incoming, ulong index, CancellationToken cancellationToken)
     {
         // The file of an earlier transfer stays, and may have another key.
         string path = HasDatabase(index) ? directory.DatabasePath(index) : incoming.File.TemporaryPath;
@@ -194,29 +189,13 @@ internal sealed class SnapshotReceiver(
             log.Error("rejected the leader's snapshot", LogField.Error(failure), ("fix", failure.Fix));
             throw new IOException(failure.Message, failure);
         }
-        lock (_completing)
+        // Two leaders may send the same index, and what is noted must describe the file that gets the name.
+        lock (_lock)
         {
             if (!HasDatabase(index))
                 _arrived = new Arrived(index, incoming.Pages.Finish());
             incoming.File.Complete(index);
         }
-    }
-
-    private sealed record Transfer(IncomingDatabase File, BoltArrival Pages) : IDisposable
-    {
-        private byte[] _buffer = [];
-
-        /// <summary>Not from the shared pool, which would leave each one with the short-lived thread that returns it.</summary>
-        public Span<byte> Buffer(int bytes) =>
-            (_buffer.Length >= bytes ? _buffer : _buffer = GC.AllocateUninitializedArray<byte>(bytes)).AsSpan(0, bytes);
-
-        public void Write(ReadOnlySpan<byte> bytes)
-        {
-            Pages.Add(bytes);
-            File.Write(bytes);
-        }
-
-        public void Dispose() => File.Dispose();
     }
 
     private sealed record Arrived(ulong Index, KnownPages? Pages);

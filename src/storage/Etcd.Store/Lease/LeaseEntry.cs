@@ -45,6 +45,9 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
     /// <summary>What a new leader starts from.</summary>
     public long RemainingSeconds => CheckpointSeconds > 0 ? CheckpointSeconds : TtlSeconds;
 
+    /// <summary>In byte-wise order.</summary>
+    public IEnumerable<byte[]> Keys => _keys ?? (_onlyKey is null ? Enumerable.Empty<byte[]>() : [_onlyKey]);
+
     public int KeyCount => _keys?.Count ?? (_onlyKey is null ? 0 : 1);
 
     /// <summary>The length of all its keys together.</summary>
@@ -85,15 +88,11 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
         return _keys is null ? last : _keys.GetViewBetween(from, last).Min;
     }
 
-    /// <summary>Copies the list of keys, in byte-wise order.</summary>
-    public byte[][] SortedKeys() => _onlyKey is not null ? [_onlyKey] : _keys is not null ? [.. _keys] : [];
-
-    /// <summary>As <see cref="SortedKeys"/>, in one pass: the keys lie all over the memory, so each further pass takes as long.</summary>
-    public ReadOnlyMemory<byte>[] ReadOnlyKeys()
+    public ReadOnlyMemory<byte>[] CopyKeys()
     {
         var keys = new ReadOnlyMemory<byte>[KeyCount];
         int count = 0;
-        foreach (byte[] key in _keys ?? SortedKeys().AsEnumerable())
+        foreach (byte[] key in Keys)
             keys[count++] = key;
         return keys;
     }

@@ -140,7 +140,7 @@ public sealed class Lessor : ILeaseKeys
                 return;
             _counts = _counts with { Revoked = _counts.Revoked + 1 };
             lease.Author?.AddLeases(-1);
-            foreach (byte[] key in lease.SortedKeys())
+            foreach (byte[] key in lease.Keys)
             {
                 _leaseOfKey.Remove(key);
                 _keyBytes -= key.Length;
@@ -228,7 +228,7 @@ public sealed class Lessor : ILeaseKeys
     public IReadOnlyList<ReadOnlyMemory<byte>>? KeysOf(long leaseId)
     {
         lock (_lock)
-            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? lease.ReadOnlyKeys() : null;
+            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? lease.CopyKeys() : null;
     }
 
     /// <summary>As <see cref="KeysOf"/>, for a revocation: the list lets go of each key that it has returned. The memory of a detached
@@ -236,14 +236,14 @@ public sealed class Lessor : ILeaseKeys
     public IEnumerable<ReadOnlyMemory<byte>>? KeysToDelete(long leaseId)
     {
         lock (_lock)
-            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Drain(lease.SortedKeys()) : null;
+            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Drain(lease.CopyKeys()) : null;
 
-        static IEnumerable<ReadOnlyMemory<byte>> Drain(byte[][] keys)
+        static IEnumerable<ReadOnlyMemory<byte>> Drain(ReadOnlyMemory<byte>[] keys)
         {
             for (int i = 0; i < keys.Length; i++)
             {
                 yield return keys[i];
-                keys[i] = [];
+                keys[i] = default;
             }
         }
     }
@@ -297,7 +297,7 @@ public sealed class Lessor : ILeaseKeys
             remaining = lease.Expiry == LeaseEntry.Forever ? LeaseEntry.Forever : lease.Expiry - now;
             grantedSeconds = lease.TtlSeconds;
             if (withKeys)
-                keys = lease.ReadOnlyKeys();
+                keys = lease.CopyKeys();
         }
         return new LeaseStatus(remaining.Ticks / TimeSpan.TicksPerSecond, grantedSeconds, keys);
     }

@@ -12,8 +12,7 @@ public static class Crc32C
 {
     private const int BlockWords = 8;
 
-    /// <summary>What a block of zeros makes of each value of each of the register's four bytes.</summary>
-    private static readonly uint[] s_afterZeros = ComputeAfterZeros();
+    private static readonly Joiner s_blocks = new(BlockWords * sizeof(ulong));
 
     /// <summary>The checksum of <paramref name="bytes"/> alone.</summary>
     public static uint Compute(ReadOnlySpan<byte> bytes) => Update(0, bytes);
@@ -32,7 +31,7 @@ public static class Crc32C
         for (; words.Length >= BlockWords; words = words[BlockWords..])
         {
             uint half = Add(Add(Add(Add(0, words[0]), words[1]), words[2]), words[3]);
-            state = AfterZeros(state) ^ Add(Add(Add(Add(half, words[4]), words[5]), words[6]), words[7]);
+            state = s_blocks.Join(state, Add(Add(Add(Add(half, words[4]), words[5]), words[6]), words[7]));
         }
         foreach (ulong word in words)
             state = Add(state, word);
@@ -45,19 +44,25 @@ public static class Crc32C
     private static uint Add(uint state, ulong word) =>
         BitOperations.Crc32C(state, BitConverter.IsLittleEndian ? word : BinaryPrimitives.ReverseEndianness(word));
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static uint AfterZeros(uint state) => s_afterZeros[(byte)state] ^ s_afterZeros[0x100 + (byte)(state >> 8)]
-        ^ s_afterZeros[0x200 + (byte)(state >> 16)] ^ s_afterZeros[0x300 + (state >> 24)];
-
-    private static uint[] ComputeAfterZeros()
+    /// <summary>Finds the checksum of two runs of bytes from the checksum of each, if the second has a fixed length.</summary>
+    public readonly struct Joiner
     {
-        uint[] table = new uint[sizeof(uint) << 8];
-        for (int i = 0; i < table.Length; i++)
+        /// <summary>What that many zeros make of each value of each of the register's four bytes.</summary>
+        private readonly uint[] _afterZeros = new uint[sizeof(uint) << 8];
+
+        /// <param name="secondBytes">A multiple of 8.</param>
+        public Joiner(int secondBytes)
         {
-            table[i] = (uint)(byte)i << (8 * (i >> 8));
-            for (int word = 0; word < BlockWords; word++)
-                table[i] = Add(table[i], 0);
+            for (int i = 0; i < _afterZeros.Length; i++)
+            {
+                _afterZeros[i] = (uint)(byte)i << (8 * (i >> 8));
+                for (int word = 0; word < secondBytes / sizeof(ulong); word++)
+                    _afterZeros[i] = Add(_afterZeros[i], 0);
+            }
         }
-        return table;
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public uint Join(uint first, uint second) => second ^ _afterZeros[(byte)first] ^ _afterZeros[0x100 + (byte)(first >> 8)]
+            ^ _afterZeros[0x200 + (byte)(first >> 16)] ^ _afterZeros[0x300 + (first >> 24)];
     }
 }

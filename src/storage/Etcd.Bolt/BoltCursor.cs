@@ -146,6 +146,12 @@ public sealed class BoltCursor
         }
     }
 
+    /// <summary>As <see cref="Foundation.Crc32C.Update"/>, and much quicker for a large <see cref="Value"/>, whose blocks were just compared
+    /// with their checksums.</summary>
+    /// <param name="bytes">The present value, or any bytes outside the file.</param>
+    public uint UpdateCrc(uint crc, ReadOnlySpan<byte> bytes) =>
+        SkipsRecords ? Foundation.Crc32C.Update(crc, bytes) : View.UpdateCrc(crc, bytes);
+
     private bool IsAt()
     {
         _ = View; // Throws if the transaction is over: its pages may be gone.

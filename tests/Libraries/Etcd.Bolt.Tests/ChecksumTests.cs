@@ -28,6 +28,41 @@ public sealed class ChecksumTests
     }
 
     [Fact]
+    public void UpdateCrc_OfValuesOfAnyLength_IsThatOfTheirBytes_OrReportsDamage()
+    {
+        var (disk, random) = (new CrashDisk(1), new Random(1));
+        byte[][] values = [.. Enumerable.Range(0, 40).Select(record => random.GetItems<byte>([1, 2, 255], record * record * 3))];
+        using BoltDatabase database = Open(disk);
+        using (BoltWriteTransaction write = database.BeginWrite())
+        {
+            for (int record = 0; record < values.Length; record++)
+                write.CreateBucketIfMissing("b"u8).Put(KeyOf(record), values[record]);
+            write.Commit();
+        }
+        uint wanted = values.Aggregate(0u, static (crc, value) => Crc32C.Update(crc, value));
+        byte[] sound = disk.ReadAllBytes(Db);
+        Assert.Equal(wanted, Hash());
+
+        foreach (byte[] value in values[3..])
+        {
+            int last = sound.AsSpan().IndexOf(value) + value.Length - 1;
+            Overwrite(disk, Db, last, 0);
+            Assert.Throws<CorruptException>(() => Hash());
+            Overwrite(disk, Db, last, sound[last]);
+        }
+
+        uint Hash()
+        {
+            using BoltReadTransaction read = database.BeginRead();
+            BoltCursor cursor = read.Bucket("b"u8).Cursor();
+            uint crc = 0;
+            for (bool found = cursor.First(); found; found = cursor.Next())
+                crc = cursor.UpdateCrc(crc, cursor.Value);
+            return crc;
+        }
+    }
+
+    [Fact]
     public void FourFlippedBits_AreNotTakenForOne()
     {
         CrashDisk disk = Filled();

@@ -1,5 +1,7 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Etcd.Bolt.Pages;
+using Etcd.Foundation;
 
 namespace Etcd.Bolt.Checksums;
 
@@ -12,6 +14,11 @@ internal sealed unsafe class BlockSums
 
     private const int ChunkShift = 12, ChunkSums = 1 << ChunkShift;
     private const int BlockWords = BlockBytes / sizeof(ulong);
+
+    /// <summary>The processor does not read ahead across pages of memory by itself.</summary>
+    private const int BlocksAhead = 6;
+
+    private static readonly Crc32C.Joiner s_blocks = new(BlockBytes);
 
     private volatile uint[][] _chunks = [];
     private int _chunkCount;
@@ -56,6 +63,7 @@ internal sealed unsafe class BlockSums
     {
         for (long block = first; block <= last; block += 3)
         {
+            DatabaseView.PrefetchInMemory(file + ((block + BlocksAhead) * BlockBytes), Math.Min(last + 1 - block - BlocksAhead, 3) * BlockBytes);
             if (FindMismatch(file, block, Math.Min(block + 1, last), Math.Min(block + 2, last)) is >= 0 and var found)
                 return found;
         }
@@ -70,6 +78,17 @@ internal sealed unsafe class BlockSums
         (uint First, uint Second, uint Third) wanted = (this[a], this[b], this[c]);
         (uint first, uint second, uint third) = Compute(file + (a * BlockBytes), file + (b * BlockBytes), file + (c * BlockBytes));
         return first != wanted.First ? a : second != wanted.Second ? b : third != wanted.Third ? c : -1;
+    }
+
+    /// <summary>As <see cref="Crc32C.Update"/>, for bytes of the file that match their sums. Whole blocks are not read again.</summary>
+    public uint UpdateCrc(uint crc, long offset, ReadOnlySpan<byte> verified)
+    {
+        int head = (int)Math.Min(-offset & (BlockBytes - 1), verified.Length);
+        crc = Crc32C.Update(crc, verified[..head]);
+        verified = verified[head..];
+        for (long block = (offset + head) / BlockBytes; verified.Length >= BlockBytes; verified = verified[BlockBytes..])
+            crc = s_blocks.Join(crc, this[block++]);
+        return Crc32C.Update(crc, verified);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]

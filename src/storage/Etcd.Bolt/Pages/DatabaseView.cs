@@ -95,7 +95,7 @@ internal sealed unsafe class DatabaseView
             _mapping.Release();
     }
 
-    /// <summary>A branch or leaf page that matches its checksums.</summary>
+    /// <summary>A branch or leaf page whose content matches its checksums. Nobody reads the unused end of a leaf.</summary>
     /// <param name="skipsRecords">Whether only the header and the elements of a leaf are verified.</param>
     /// <param name="requestedPages">How many of its pages the caller has asked the kernel for.</param>
     /// <exception cref="CorruptException">The id is out of bounds or the page is not what it should be.</exception>
@@ -105,8 +105,10 @@ internal sealed unsafe class DatabaseView
         long bytes = (header.Overflow + 1L) * _pageSizeBytes;
         if (header.Overflow >= requestedPages)
             ReadOverflow(id, header.Overflow);
-        long headBytes = PageFormat.HeaderBytes + ((long)header.Count * PageFormat.ElementBytes);
-        Verify(start, skipsRecords && header.Flags == PageFormat.LeafFlag ? Math.Min(headBytes, bytes) : bytes);
+        long headBytes = PageFormat.HeaderBytes + ((long)header.Count * PageFormat.ElementBytes), verified = bytes;
+        if (header.Flags == PageFormat.LeafFlag && headBytes <= bytes)
+            verified = skipsRecords || header.Count == 0 ? headBytes : Math.Clamp(ClaimedEndOfLeaf(start, headBytes), headBytes, bytes);
+        Verify(start, verified);
         return Checked(start, bytes, header);
     }
 
@@ -143,6 +145,13 @@ internal sealed unsafe class DatabaseView
             throw Mismatch(block);
     }
 
+    /// <summary>As <see cref="Crc32C.Update"/>. Bytes in the map must have been verified, and are then mostly not read again.</summary>
+    public uint UpdateCrc(uint crc, ReadOnlySpan<byte> bytes)
+    {
+        fixed (byte* start = bytes)
+            return _sums is not null && IsInMap(start) ? _sums.UpdateCrc(crc, start - _base, bytes) : Crc32C.Update(crc, bytes);
+    }
+
     public CorruptException Mismatch(long block) => Corrupt(
         block * BlockSums.BlockBytes, $"page {block * BlockSums.BlockBytes / _pageSizeBytes} does not match its checksum");
 
@@ -156,11 +165,14 @@ internal sealed unsafe class DatabaseView
     }
 
     /// <summary>As <see cref="Prefetch"/>, for the first 4 KiB of some bytes. No address is read.</summary>
-    public void PrefetchInMemory(long offset, int bytes)
+    public void PrefetchInMemory(long offset, int bytes) => PrefetchInMemory(_base + offset, bytes);
+
+    /// <inheritdoc cref="PrefetchInMemory(long, int)"/>
+    public static void PrefetchInMemory(byte* start, long bytes)
     {
         const int CacheLineBytes = 64, MostBytes = 4096;
         for (int i = 0; Sse.IsSupported && i < Math.Min(bytes, MostBytes); i += CacheLineBytes)
-            Sse.Prefetch0(_base + offset + i);
+            Sse.Prefetch0(start + i);
     }
 
     /// <summary>The header of a page of any kind, which with its overflow lies below the high water mark.</summary>
@@ -202,6 +214,14 @@ internal sealed unsafe class DatabaseView
         _sums?.HasFoundDamage = true;
         _damaged?.Invoke(damage);
         return damage;
+    }
+
+    /// <summary>Where the last record ends. The element that says so lies before that, so damage in it is found all the same.</summary>
+    private static long ClaimedEndOfLeaf(byte* start, long headBytes)
+    {
+        long at = headBytes - PageFormat.ElementBytes;
+        PageElement last = Unsafe.ReadUnaligned<PageElement>(start + at);
+        return at + last.Word1 + last.Word2 + last.Word3;
     }
 
     private bool IsInMap(byte* place) => place >= _base && place < _base + Meta.SizeBytes;

@@ -29,6 +29,8 @@ internal ref struct RecordCursor
     /// until the next move.</summary>
     public readonly ReadOnlySpan<byte> Value => _value;
 
+    public readonly BoltCursor Pages => _pages;
+
     public bool MoveNext()
     {
         if (_batch < 0)

@@ -6,8 +6,10 @@ namespace Etcd.Store.Backend;
 /// <summary>Decides which records a compaction removes.</summary>
 internal interface IRecordJudge
 {
+    /// <param name="stored">Is at the record.</param>
+    /// <param name="value">Decrypted.</param>
     /// <returns>False to delete the record.</returns>
-    bool Keep(Revision revision, bool tombstone, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+    bool Keep(Revision revision, bool tombstone, BoltCursor stored, ReadOnlySpan<byte> value);
 }
 
 /// <summary>One batch of deletions in bucket <c>key</c>.</summary>
@@ -46,7 +48,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
             Revision revision = RevisionKey.Parse(cursor.Key, out bool tombstone);
             if (revision.Main > LastMain)
                 break;
-            if (!judge.Keep(revision, tombstone, cursor.Key, format.ReadRecord(cursor.Key, cursor.Value, ref buffer)))
+            if (!judge.Keep(revision, tombstone, cursor, format.ReadRecord(cursor.Key, cursor.Value, ref buffer)))
                 doomed.Add((revision, tombstone));
             bytes += cursor.Value.Length;
             Next = revision with { Sub = revision.Sub + 1 };

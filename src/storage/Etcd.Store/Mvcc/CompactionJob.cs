@@ -1,3 +1,4 @@
+using Etcd.Bolt;
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
@@ -108,7 +109,7 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
         }
     }
 
-    bool IRecordJudge.Keep(Revision record, bool tombstone, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    bool IRecordJudge.Keep(Revision record, bool tombstone, BoltCursor stored, ReadOnlySpan<byte> value)
     {
         if (++_judged % RecordsPerPin == 0)
         {
@@ -117,7 +118,7 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
         }
         ReadOnlySpan<byte> userKey = KeyValueFields.Parse(value).Key;
         bool kept = KeepRule.Keeps(_pinned!.View, userKey, record, revision, out bool trimsEntry);
-        _hasher.Add(record, tombstone, kept, key, value);
+        _hasher.Add(record, tombstone, kept, stored.Key, value, stored);
         if (trimsEntry)
             _touched.Add(userKey.ToArray());
         return kept;

@@ -1,3 +1,4 @@
+using Etcd.Bolt;
 using Etcd.Foundation;
 using Etcd.Store.Backend;
 
@@ -27,13 +28,14 @@ internal struct KeyValueHasher(long compactRevision, long revision, bool keepsAn
     /// <param name="kept">A compaction keeps it; ignored unless <see cref="NeedsKeep"/>.</param>
     /// <param name="key">Its raw key.</param>
     /// <param name="value">Its raw value.</param>
-    public void Add(Revision record, bool tombstone, bool kept, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    /// <param name="pages">The cursor that has read it, unless it is pending.</param>
+    public void Add(Revision record, bool tombstone, bool kept, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, BoltCursor pages)
     {
         if (record.Main > revision || (NeedsKeep(record) && !kept))
             return;
         // Compat: older servers removed a tombstone at the compacted revision, newer ones keep it; nobody hashes it.
         if (tombstone && record.Main == compactRevision)
             return;
-        _crc = Crc32C.Update(Crc32C.Update(_crc, key), value);
+        _crc = pages.UpdateCrc(Crc32C.Update(_crc, key), value);
     }
 }

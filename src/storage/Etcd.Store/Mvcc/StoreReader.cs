@@ -134,7 +134,8 @@ internal readonly struct StoreReader(MvccStore store)
                 continue;
             bool kept = hasher.NeedsKeep(cursor.Revision)
                 && KeepRule.KeepsForHash(view.Index, KeyValueFields.Parse(cursor.Value).Key, cursor.Revision, revision);
-            hasher.Add(cursor.Revision, cursor.IsTombstone, kept, RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone), cursor.Value);
+            ReadOnlySpan<byte> stored = RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone);
+            hasher.Add(cursor.Revision, cursor.IsTombstone, kept, stored, cursor.Value, cursor.Pages);
         }
         return hasher.Result;
     }

@@ -59,6 +59,14 @@ put_many() {
   done
 }
 
+# Copies from/ to to/ within the cluster, and ends when the last key has arrived.
+mirror() {
+  etcdctl make-mirror "$ETCDCTL_ENDPOINTS" --prefix from/ --dest-prefix to/ --dest-insecure-transport=false \
+    --dest-cacert "$ETCDCTL_CACERT" --dest-cert "$ETCDCTL_CERT" --dest-key "$ETCDCTL_KEY" &
+  until_output to/00000999 etcdctl watch to/00000999
+  kill -KILL %1
+}
+
 # One lease with a small key for every ten values.
 full_lease() { new_lease; put_many $((VALUES / 10)) leased/ "--lease=$(<id)"; }
 
@@ -88,6 +96,8 @@ cfssl_files() {
   cfssl gencert -ca ca.pem -ca-key ca-key.pem csr.json >leaf.json
   cfssljson -bare leaf <leaf.json
 }
+
+cfssl_server() { cfssl_files; cfssl serve -address "${SPARE%:*}" -port "${SPARE#*:}" -ca ca.pem -ca-key ca-key.pem; }
 
 # init_in FOLDER [flag …]
 init_in() { etcd init --name new --address 127.0.0.1 --client-port "${SPARE#*:}" --peer-port "$SPARE_PORT" --dir "$@"; }

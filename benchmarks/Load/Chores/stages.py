@@ -139,9 +139,12 @@ class Cluster(EmptyCluster):
         return self.start_follower()
 
     def replace_member(self) -> Cost:
+        self.add_follower_anew()
+        return self.start_follower()
+
+    def add_follower_anew(self) -> None:
         self.stop_follower()
         self.shell.run(f'etcdctl member remove "$(id_of m2)"; rm -r m2; sync; await etcdctl member add m2 --peer-urls {self.peers[2]}')
-        return self.start_follower()
 
     def stop_follower(self) -> None:
         self.shell.run('await lead m0')

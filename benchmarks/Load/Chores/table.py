@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .floor import send_and_write
+from .puts import p99_beside, p99_beside_replacement
 from .settings import LIMIT_SECONDS
 from .shell import Cost
 from .stages import Cluster, EmptyCluster, Folder, Managed
@@ -54,6 +55,7 @@ GROUPS = [
         Chore('etcdctl del, a tenth of the keys', 'etcdctl del few/ --prefix', 'put_many $((VALUES / 10)) few/', large=True),
         Chore('etcdctl lock', 'etcdctl lock lock true'),
         Chore('etcdctl elect', 'until_output proposal etcdctl elect "election$$" proposal'),
+        Chore('etcdctl make-mirror, 1,000 keys', 'mirror', 'put_many 1000 from/', 'etcdctl del from/ --prefix; etcdctl del to/ --prefix'),
         plain('etcdctl du', large=True, go=False),
         Chore('etcdctl history, without an archive', 'etcdctl history fill/00000001', large=True, go=False),
     ]),
@@ -85,10 +87,18 @@ GROUPS = [
         Chore('etcdctl member update', 'etcdctl member update "$(<id)" --peer-urls "https://$(new_address):$SPARE_PORT"',
               'add_learner; learner >id', 'remove_learner'),
         Chore('etcdctl member remove', 'etcdctl member remove "$(<id)"', 'add_learner; learner >id'),
+        plain('etcdctl member ok-to-stop m2 --no-reserve', go=False),
         Chore('etcdctl move-leader', 'etcdctl move-leader "$(<id)"', 'await lead m0; id_of m1 >id', 'await lead m0'),
         Chore('restart a member', Cluster.restart_member, large=True),
         Chore('replace a member', Cluster.replace_member, large=True),
         Chore('floor of replace a member: send, write and sync', send_and_write, large=True, go=False),
+    ]),
+    Group('puts', Cluster, [
+        Chore('p99 of puts alone', p99_beside('sleep 0.1'), large=True),
+        Chore('p99 of puts beside a hash', p99_beside('etcdctl endpoint hashkv'), large=True),
+        Chore('p99 of puts beside a snapshot', p99_beside('etcdctl snapshot save "new-$SECONDS.db"'), after='rm new-*.db', large=True),
+        Chore('p99 of puts beside a defragmentation', p99_beside('etcdctl defrag --cluster'), large=True),
+        Chore('p99 of puts beside a replacement', p99_beside_replacement, large=True),
     ]),
     Group('auth', Cluster, [
         plain('etcdctl user add u:secret', after='without_user'),
@@ -110,6 +120,12 @@ GROUPS = [
     Group('etcdutl', Cluster, [
         Chore('etcdutl snapshot status', 'etcdutl snapshot status saved.db', 'saved', large=True),
         Chore('etcdutl snapshot restore', 'etcdutl snapshot restore saved.db --data-dir new', 'saved', 'rm -r new', large=True),
+        Chore('etcdutl restore', 'etcdutl restore saved.db --copy --name default --data-dir new', 'saved', 'rm -r new',
+              large=True, go=False),
+        Chore('etcdutl recover', 'etcdutl recover --copy --yes --name default --data-dir new', 'stopped; cp -R stopped new', 'rm -r new*',
+              large=True, go=False),
+        Chore('etcdutl migrate', 'etcdutl migrate --data-dir new --target-version 3.6 --force', 'stopped; cp -R stopped new', 'rm -r new',
+              go=False),
         Chore('etcdutl defrag', 'etcdutl defrag --data-dir stopped', 'stopped', large=True),
         Chore('etcdutl backup', 'etcdutl backup --data-dir stopped --backup-dir new --with-v3', 'stopped', 'rm -r new', large=True),
         Chore('etcdutl check v2store', 'etcdutl check v2store --data-dir stopped', 'stopped'),
@@ -182,6 +198,8 @@ GROUPS = [
         plain('etcdctl member invite guest', after='etcdctl invitation withdraw guest'),
         plain('etcdctl invitation list'),
         Chore('etcdctl client add', 'etcdctl client add app --prefix app/ --out new', after='etcdctl client remove app; rm -r new'),
+        Chore('etcdctl client renew', 'source new/etcdctl.env; etcdctl client renew', 'etcdctl client add app --prefix app/ --out new',
+              'etcdctl client remove app; rm -r new'),
         plain('etcdctl client list'),
         plain('etcdctl pki list'),
         Chore('etcdctl doctor', 'etcdctl doctor >&2', large=True),
@@ -192,6 +210,7 @@ GROUPS = [
         Chore('etcdutl archive verify', 'etcdutl archive verify "$ARCHIVE"', large=True),
         Chore('etcdutl archive export', 'etcdutl archive export "$ARCHIVE" new.db', after='rm new.db', large=True),
         # Exit code 3 says that the log is incomplete, as it is after a restore.
+        Chore('etcdutl audit verify', 'etcdutl audit verify m0/log/audit.log || [ $? = 3 ]'),
         Chore('etcdutl audit search', 'etcdutl audit search m0/log/audit.log || [ $? = 3 ]'),
     ]),
     Group('certificates', Folder, [
@@ -206,8 +225,13 @@ GROUPS = [
         Chore('cfssl bundle', 'cfssl bundle -cert leaf.pem -ca-bundle ca.pem -int-bundle ca.pem', 'cfssl_files'),
         Chore('cfssl gencrl', 'cfssl gencrl serials ca.pem ca-key.pem', 'cfssl_files', large=True),
         Chore('cfssl ocspsign', 'cfssl ocspsign -ca ca.pem -responder ca.pem -responder-key ca-key.pem -cert leaf.pem', 'cfssl_files'),
+        Chore('cfssl serve: a new certificate', r'''curl -fsS "http://$SPARE/api/v1/cfssl/newcert" -d "{\"request\":$(<csr.json)}" ''',
+              'await listens', beside='cfssl_server'),
         Chore('cfssljson', 'cfssljson -bare new <leaf.json', 'cfssl_files', 'rm new*'),
         Chore('etcdctl pki up', 'etcdctl pki up --members a=127.0.0.1,b=127.0.0.2,c=127.0.0.3 --out new', after='rm -r new', go=False),
+        Chore('etcdctl pki rotate, first stage', 'etcdctl pki rotate --out new --stage 1',
+              'etcdctl pki up --members a=127.0.0.1 --client-port "${SPARE#*:}" --peer-port "$SPARE_PORT" --out new', 'rm -r new',
+              go=False),
         Chore('etcdctl pki check', 'etcdctl pki check ca.pem leaf.pem leaf-key.pem', 'cfssl_files', go=False),
     ]),
 ]

@@ -5,6 +5,7 @@ using Etcd.App.Commands;
 using Etcd.App.Commands.Discovery;
 using Etcd.App.Commands.Gateway;
 using Etcd.App.Commands.GrpcProxy;
+using Etcd.Certificates.Verifying;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
@@ -29,6 +30,7 @@ internal static class Program
 
     private static async Task<int> Main(string[] arguments)
     {
+        SystemAuthorities.HideFromFramework();
         CoreDumps.Forbid();
         ProcessEnd.Arm();
         Signals.IgnoreOthers();

@@ -26,6 +26,7 @@ public sealed partial class SystemCallTests
         ["rmdir"] = ["unlinkat"],
         ["setenv"] = [],
         ["signal"] = ["rt_sigaction"],
+        ["unsetenv"] = [],
         ["waitpid"] = ["wait4"],
         ["warnx"] = ["write"],
     };

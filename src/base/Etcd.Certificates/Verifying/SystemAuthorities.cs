@@ -20,12 +20,14 @@ public static class SystemAuthorities
     /// <summary>Read once; on Linux, <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name other places.</summary>
     public static CertificatePool Pool => s_pool.Value;
 
-    /// <summary>Keeps .NET from parsing all authorities of the machine at its first handshake, which takes longer than the rest of a short program.
+    /// <summary>Keeps .NET from parsing all authorities of the machine at its first handshake, which takes longer than the rest of a start.
     /// Afterwards .NET's own check trusts no server, so every client of the process needs <see cref="ServerCertificateCheck"/>.</summary>
     /// <remarks>Call it first in <c>Main</c>: the C library's environment is not thread-safe.</remarks>
     public static void HideFromFramework()
     {
-        if (!Os.IsLinux)
+        // AWS's SDK asks that address with a client of its own.
+        string? credentials = Environment.GetEnvironmentVariable("AWS_CONTAINER_CREDENTIALS_FULL_URI");
+        if (!Os.IsLinux || credentials?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) == true)
             return;
         foreach (string name in (ReadOnlySpan<string>)["SSL_CERT_FILE", "SSL_CERT_DIR"])
             NativeEnvironment.Set(name, "/dev/null");

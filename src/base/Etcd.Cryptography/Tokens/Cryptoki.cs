@@ -31,6 +31,9 @@ public sealed unsafe class Cryptoki
     /// <exception cref="DllNotFoundException">The file is missing, or is not such a library.</exception>
     public static Cryptoki Load(string module)
     {
+        // The library of a remote token may use TLS, and needs the machine's CAs for that.
+        if (Os.IsUnix)
+            NativeEnvironment.Restore();
         byte* functions = null;
         if (!NativeLibrary.TryLoad(module, out nint library) || !NativeLibrary.TryGetExport(library, "C_GetFunctionList", out nint list)
             || ((delegate* unmanaged<byte**, TokenResult>)list)(&functions) != TokenResult.Ok)

@@ -62,10 +62,7 @@ internal sealed class InitialCorruptionCheck(
     {
         if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2)
             return null;
-        // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
-        IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
-            await hashes.AskAllAsync(booted.Rooms.Mvcc.CurrentRevision, options.ElectionTimeout, cancellationToken);
-        if (responses.Count == 0 || booted.Rooms.Mvcc.HashKv(0, out KeyValueHash own) is not null)
+        if (await HashWithPeersAsync(cancellationToken) is not var (own, responses))
             return null;
         ComparedPeer[] peers =
         [
@@ -121,6 +118,30 @@ internal sealed class InitialCorruptionCheck(
             return;
         _foundDifference = false;
         await SaveAsync(hashDiffers: false);
+    }
+
+    /// <summary>This member hashes its data while the others hash theirs.</summary>
+    /// <returns>Null if no other member responds in time.</returns>
+    private async Task<(KeyValueHash Own, IReadOnlyList<(ulong MemberId, PeerHash Hash)> Others)?> HashWithPeersAsync(
+        CancellationToken cancellationToken)
+    {
+        MvccStore store = booted.Rooms.Mvcc;
+        using var unneeded = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<KeyValueHash?> hashing = options.Executor.RunBlockingAsync<KeyValueHash?>(
+            () => store.HashKv(0, out KeyValueHash hash, unneeded.Token) is null ? hash : null);
+        try
+        {
+            // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
+            IReadOnlyList<(ulong MemberId, PeerHash Hash)> others =
+                await hashes.AskAllAsync(store.CurrentRevision, options.ElectionTimeout, cancellationToken);
+            return others.Count > 0 && await hashing is { } own ? (own, others) : null;
+        }
+        finally
+        {
+            unneeded.Cancel();
+            // The caller may close the database next.
+            await ((Task)hashing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
     }
 
     private async Task SaveAsync(bool hashDiffers)

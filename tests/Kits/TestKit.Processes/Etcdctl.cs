@@ -40,5 +40,7 @@ public sealed class Etcdctl(string endpoint, string? user = null, params string[
 
     private static string Path() => RealTool.Require("etcdctl", "etcd-client");
 
-    private string[] Common() => ["--endpoints", endpoint, .. security, .. user is null ? Array.Empty<string>() : ["--user", user]];
+    /// <summary>A login has only the two seconds for dialling, and it needs a bcrypt and a sync, which a busy machine delays.</summary>
+    private string[] Common() =>
+        ["--endpoints", endpoint, .. security, .. user is null ? Array.Empty<string>() : ["--user", user, "--dial-timeout=20s"]];
 }

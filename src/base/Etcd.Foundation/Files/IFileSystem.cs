@@ -99,6 +99,7 @@ public interface IFile : IDisposable
 
     /// <summary>Lets the disk begin with what was written so far, so that a later sync is short. A hint: it makes nothing durable, and the
     /// sync reports its errors.</summary>
+    /// <remarks>Only for tools. It never waits, so the disk's queue grows, and a member's log would sync ten times slower.</remarks>
     void StartSync()
     {
     }

@@ -114,24 +114,25 @@ build_projects() {
 # Compiles the programs that the chosen tests start to machine code, in out/tests. Other tests run meanwhile, so the libraries stay as they
 # were built. A program whose sources have not changed is not compiled again.
 compile_programs() {
-  local project wanted builds fail_points
-  builds=$(for project in $system_projects; do trait_of "$project" Builds; done)
-  # Beside the compiler to machine code, which often uses only one core. This build has folders of its own.
-  if [[ $builds == *FailPoints* ]]; then publish_with_fail_points; fi &
-  fail_points=$!
+  local project wanted
   # In this order, because etcdctl contains etcdutl.
   wanted=$(for project in $system_projects; do programs_of "$project"; done | sed 's/etcdctl/& etcdutl/' | xargs -n 1 | sort -ru | xargs)
   if [ -n "$wanted" ] && [ -z "${ETCD_TEST_JIT:-}${ETCD_PUBLISHED_PROGRAMS:-}" ]; then
     [ -n "$(c_linker)" ] || fail "these tests need machine code: install gcc, or add --jit"
     publish_into out/tests "$(runtime_id)" "$wanted" -p:BuildProjectReferences=false
   fi
-  wait $fail_points
-  if [[ $builds == *AllPrograms* && $tier == long && -z ${ETCD_TEST_NO_TRIALS:-} ]]; then cmd_publish; fi
+  if [[ $tier == long && -z ${ETCD_TEST_NO_TRIALS:-} ]] && is_build_wanted AllPrograms; then cmd_publish; fi
 }
 
+is_build_wanted() { local project; [[ $(for project in $system_projects; do trait_of "$project" Builds; done) == *"$1"* ]]; }
+
 # The crash tests restart this server sixty times, and ReadyToRun code needs seconds for each start. It compiles sooner, so --jit takes it.
+# It takes the time that the other tests leave, so it shares no process with their builds, and has folders of its own.
 publish_with_fail_points() {
-  if [ -z "${ETCD_TEST_JIT:-}" ]; then publish_into out/tests-failpoints "$(runtime_id)" etcd -p:FailPoints=true; return; fi
+  renice -n 19 -p $BASHPID >/dev/null
+  export MSBUILDDISABLENODEREUSE=1 SharedCompilationId=fail-points
+  # Optimising would double the compiler's time.
+  if [ -z "${ETCD_TEST_JIT:-}" ]; then publish_into out/tests-failpoints "$(runtime_id)" etcd -p:{FailPoints=true,Optimize=false}; return; fi
   rm -rf out/tests-failpoints
   say "publishing etcd with fail points"
   dotnet publish apps/etcd -c Release -r "$(runtime_id)" --no-self-contained -p:FailPoints=true -p:PublishReadyToRun=true \

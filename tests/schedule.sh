@@ -16,22 +16,30 @@ run_projects() {
   set -m
   run_each "$spare" &
   compile_programs &
-  local compiler=$! first_worker
+  local compiler=$! first_worker fail_points
+  if is_build_wanted FailPoints; then publish_with_fail_points; fi &
+  fail_points=$!
   # One worker runs the projects that need no compiled program. The others start when the compiler is done.
   if [ "$workers" -gt 1 ]; then run_each "$early"; fi &
   first_worker=$!
-  if ! wait $compiler; then
-    stop_tests
-    # A folder without results counts as a failure.
-    for project in $projects; do mkdir -p "$results/$project"; done
-    fail "the programs for the tests could not be compiled"
-  fi
+  await_compiler $compiler
   run_in_parallel $((workers - 1)) "$shared $early"
   wait $first_worker
   run_in_parallel "$workers" "$calm"
+  await_compiler $fail_points
   run_in_parallel 1 "$alone"
   wait
   set +m
+}
+
+# await_compiler PID: ends the run if it fails.
+await_compiler() {
+  local project
+  if wait "$1"; then return; fi
+  stop_tests
+  # A folder without results counts as a failure.
+  for project in $projects; do mkdir -p "$results/$project"; done
+  fail "the programs for the tests could not be compiled"
 }
 
 # The order keeps a worker from being left alone with a long project at the end.

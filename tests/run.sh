@@ -129,7 +129,7 @@ is_build_wanted() { local project; [[ $(for project in $system_projects; do trai
 # The crash tests restart this server sixty times, and ReadyToRun code needs seconds for each start. It compiles sooner, so --jit takes it.
 # It takes the time that the other tests leave, so it shares no process with their builds, and has folders of its own.
 publish_with_fail_points() {
-  renice -n 19 -p $BASHPID >/dev/null
+  renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
   export MSBUILDDISABLENODEREUSE=1 SharedCompilationId=fail-points
   # Optimising would double the compiler's time.
   if [ -z "${ETCD_TEST_JIT:-}" ]; then publish_into out/tests-failpoints "$(runtime_id)" etcd -p:{FailPoints=true,Optimize=false}; return; fi

@@ -15,15 +15,16 @@ public sealed class MachineAuthorityTests : IDisposable
     {
         using var pki = new TestPki();
         TestPair pair = pki.Issue();
-        // A program that opens this file waits for ever.
-        string pipe = _folder.Combine("pipe");
-        RealTool.Run("mkfifo", [pipe]).Succeeded();
-        using EtcdProcess member = NewMember(
-            pipe, "--peer-cert-file", pair.Cert, "--peer-key-file", pair.Key, "--peer-trusted-ca-file", pki.CaFile);
+        var machines = new WatchedFile(pki.CaFile, _folder.Combine("machines.pem"));
+        using var cluster = new ProcessCluster(
+            _folder, [new(EtcdProgram.Ours, []), new(EtcdProgram.Ours, [])],
+            "--peer-cert-file", pair.Cert, "--peer-key-file", pair.Key, "--peer-trusted-ca-file", pki.CaFile);
+        cluster.Members.ForEach(member => member.Wrapper = WithAuthorities(machines.Path));
 
-        member.Start();
+        cluster.Start();
 
-        Assert.Equal("OK\n", member.Ctl.Run("put", "k", "v"));
+        Assert.Equal("OK\n", cluster.Ctl.Run("put", "k", "v"));
+        machines.AssertUnread();
     }
 
     [Fact]
@@ -38,15 +39,14 @@ public sealed class MachineAuthorityTests : IDisposable
             """;
         string library = _folder.Combine("token.so");
         RealTool.Run(RealTool.Require("gcc", "gcc"), ["-shared", "-fPIC", "-o", library, "-xc", "-"], Source).Succeeded();
-        using EtcdProcess member = NewMember("/own.pem", $"--encryption-key=pkcs11:token=t;object=k?module-path={library}&pin-value=1234");
+        using var member = new EtcdProcess(
+            EtcdProgram.Ours, _folder.Combine("data"), "a", $"--encryption-key=pkcs11:token=t;object=k?module-path={library}&pin-value=1");
+        member.Wrapper = WithAuthorities("/own.pem");
 
         member.Launch();
 
         await Wait.ForTextAsync(() => member.Log, "file=/own.pem folder=unset");
     }
 
-    private EtcdProcess NewMember(string authorities, params string[] flags) => new(EtcdProgram.Ours, _folder.Combine("data"), "a", flags)
-    {
-        Wrapper = ["/usr/bin/env", "-u", "SSL_CERT_DIR", $"SSL_CERT_FILE={authorities}"],
-    };
+    private static string[] WithAuthorities(string file) => ["/usr/bin/env", "-u", "SSL_CERT_DIR", $"SSL_CERT_FILE={file}"];
 }

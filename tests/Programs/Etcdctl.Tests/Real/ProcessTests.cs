@@ -93,12 +93,12 @@ public class ProcessTests(RealEtcdFixture fixture)
         using var folder = new TempDirectory();
         await Tool.RunAsync("pki", "up", "--members", "a=127.0.0.1", "--out", folder.Path);
         await using RealEtcd server = await RealEtcd.StartAsync("--cert-file", folder.Combine("a/ssl/server.pem"), "--key-file", folder.Combine("a/ssl/server-key.pem"));
-        string authority = folder.Combine("ca/ca.pem"), pipe = folder.Combine("pipe");
-        // A program that opens this file waits for ever.
-        RealTool.Run("mkfifo", [pipe]).Succeeded();
+        string authority = folder.Combine("ca/ca.pem");
+        var unused = new WatchedFile(authority, folder.Combine("machines.pem"));
 
-        Assert.Equal("OK\n", Run(pipe, "put", "k", "v", "--cacert", authority));
+        Assert.Equal("OK\n", Run(unused.Path, "put", "k", "v", "--cacert", authority));
         Assert.Equal(authority + "\n", Run(authority, "lock", "name", "printenv", "SSL_CERT_FILE"));
+        unused.AssertUnread();
 
         string Run(string machines, params string[] arguments) => RealTool.Run(
             Program, ["--endpoints", "https://" + server.Endpoint, "--dial-timeout=30s", "--command-timeout=30s", .. arguments],

@@ -78,7 +78,7 @@ run_project() {
   if is_heavy "$1"; then flags+=(-parallelMode none); fi
   # shellcheck disable=SC2016
   wrapper=(sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid")
-  if runs_in_spare_time "$1"; then seconds=3600; wrapper+=(nice -n 19); fi
+  if runs_in_spare_time "$1"; then seconds=7200; wrapper+=(nice -n 19); fi
   if command -v timeout >/dev/null; then wrapper+=(timeout --kill-after 10 "$seconds"); fi
   if [ "$(trait_of "$1" Network)" = Private ] && grep -qxF "$1" <<<"$system_projects"; then
     if [ "$(id -u)" != 0 ]; then private+=(--map-root-user); fi

@@ -89,12 +89,16 @@ public sealed class MarkerTests
     private static async Task RemoveClientAsync(Machines site)
     {
         await site.RunAsync(As(Root, "client add payroll-4711 --prefix /p/ --out $M/app"));
-        site.StartProgram("watch", "sh -c '. $M/app/etcdctl.env && exec etcdctl watch /p/k'");
+        // A watch would end with its user, perhaps before the server closes its connection.
+        site.StartProgram("idle", """
+            sh -c '. $M/app/etcdctl.env && exec openssl s_client -quiet -connect $0:2379 -cert $ETCDCTL_CERT -key $ETCDCTL_KEY' $NET.1
+            """);
         await site.UntilAsync(As(Root, "client list -w json"), "\"connected\":true");
         await site.RunAsync(As(Root, "client remove payroll-4711"));
         await site.UntilAsync("cat a.log", "closed connections");
+        await site.FailAsync("(. $M/app/etcdctl.env && etcdctl get /p/k)");
         await site.UntilAsync("cat a.log", "tls-callers");
-        site.Kill("watch");
+        site.Kill("idle");
         await site.RunAsync($"! grep -r payroll-4711 a.log audit.log a {Root} 2>&1");
     }
 

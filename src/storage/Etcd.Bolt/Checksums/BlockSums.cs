@@ -1,6 +1,5 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
-using Etcd.Bolt.Pages;
 using Etcd.Foundation;
 
 namespace Etcd.Bolt.Checksums;
@@ -13,10 +12,7 @@ internal sealed unsafe class BlockSums
     public const int BlockBytes = 512;
 
     private const int ChunkShift = 12, ChunkSums = 1 << ChunkShift;
-    private const int BlockWords = BlockBytes / sizeof(ulong);
-
-    /// <summary>The processor does not read ahead across pages of memory by itself.</summary>
-    private const int BlocksAhead = 6;
+    private const int BlockWords = BlockBytes / sizeof(ulong), BlocksAhead = 6;
 
     private static readonly Crc32C.Joiner s_blocks = new(BlockBytes);
 
@@ -63,7 +59,7 @@ internal sealed unsafe class BlockSums
     {
         for (long block = first; block <= last; block += 3)
         {
-            DatabaseView.PrefetchInMemory(file + ((block + BlocksAhead) * BlockBytes), Math.Min(last + 1 - block - BlocksAhead, 3) * BlockBytes);
+            ProcessorCache.Prefetch(file + ((block + BlocksAhead) * BlockBytes), Math.Min(last + 1 - block - BlocksAhead, 3) * BlockBytes);
             if (FindMismatch(file, block, Math.Min(block + 1, last), Math.Min(block + 2, last)) is >= 0 and var found)
                 return found;
         }

@@ -36,11 +36,20 @@ internal readonly unsafe struct TreePage
     {
         get
         {
-            if (Count == 0)
-                return PageFormat.HeaderBytes;
-            Element last = this[Count - 1];
-            return last.Data + last.KeyBytes + last.ValueBytes - _start;
+            if (Count > 0)
+                _ = this[Count - 1]; // Reading the element checks its bounds.
+            return ClaimedEnd(_start, Count, IsLeaf);
         }
+    }
+
+    /// <summary>As <see cref="UsedBytes"/>, for a page of which only the elements are known to be readable.</summary>
+    public static long ClaimedEnd(byte* start, int count, bool isLeaf)
+    {
+        if (count == 0)
+            return PageFormat.HeaderBytes;
+        long at = PageFormat.HeaderBytes + ((count - 1L) * PageFormat.ElementBytes);
+        PageElement last = Unsafe.ReadUnaligned<PageElement>(start + at);
+        return isLeaf ? at + last.Word1 + last.Word2 + last.Word3 : at + last.Word0 + last.Word1;
     }
 
     /// <summary>Reads an element.</summary>

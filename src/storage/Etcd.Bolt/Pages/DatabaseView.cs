@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using Etcd.Bolt.Checksums;
 using Etcd.Bolt.Format;
 using Etcd.Foundation;
@@ -106,8 +105,9 @@ internal sealed unsafe class DatabaseView
         if (header.Overflow >= requestedPages)
             ReadOverflow(id, header.Overflow);
         long headBytes = PageFormat.HeaderBytes + ((long)header.Count * PageFormat.ElementBytes), verified = bytes;
+        // The element that says where the last record ends lies before that, so damage in it is found all the same.
         if (header.Flags == PageFormat.LeafFlag && headBytes <= bytes)
-            verified = skipsRecords || header.Count == 0 ? headBytes : Math.Clamp(ClaimedEndOfLeaf(start, headBytes), headBytes, bytes);
+            verified = skipsRecords ? headBytes : Math.Clamp(TreePage.ClaimedEnd(start, header.Count, isLeaf: true), headBytes, bytes);
         Verify(start, verified);
         return Checked(start, bytes, header);
     }
@@ -155,8 +155,7 @@ internal sealed unsafe class DatabaseView
     public CorruptException Mismatch(long block) => Corrupt(
         block * BlockSums.BlockBytes, $"page {block * BlockSums.BlockBytes / _pageSizeBytes} does not match its checksum");
 
-    /// <summary>Asks the processor for a page that will be needed soon, because it does not read ahead across pages by itself. This is
-    /// a hint, so any id will do.</summary>
+    /// <summary>Asks the processor for a page that will be needed soon. This is a hint, so any id will do.</summary>
     /// <param name="isVerified">Whether all of the page will be verified, or only its beginning read.</param>
     public void Prefetch(PageId id, bool isVerified)
     {
@@ -164,16 +163,8 @@ internal sealed unsafe class DatabaseView
             PrefetchInMemory((long)id.Number * _pageSizeBytes, isVerified && HasChecksums ? _pageSizeBytes : 1);
     }
 
-    /// <summary>As <see cref="Prefetch"/>, for the first 4 KiB of some bytes. No address is read.</summary>
-    public void PrefetchInMemory(long offset, int bytes) => PrefetchInMemory(_base + offset, bytes);
-
-    /// <inheritdoc cref="PrefetchInMemory(long, int)"/>
-    public static void PrefetchInMemory(byte* start, long bytes)
-    {
-        const int CacheLineBytes = 64, MostBytes = 4096;
-        for (int i = 0; Sse.IsSupported && i < Math.Min(bytes, MostBytes); i += CacheLineBytes)
-            Sse.Prefetch0(start + i);
-    }
+    /// <inheritdoc cref="ProcessorCache.Prefetch"/>
+    public void PrefetchInMemory(long offset, int bytes) => ProcessorCache.Prefetch(_base + offset, bytes);
 
     /// <summary>The header of a page of any kind, which with its overflow lies below the high water mark.</summary>
     public PageHeader Header(PageId id, out byte* start)
@@ -214,14 +205,6 @@ internal sealed unsafe class DatabaseView
         _sums?.HasFoundDamage = true;
         _damaged?.Invoke(damage);
         return damage;
-    }
-
-    /// <summary>Where the last record ends. The element that says so lies before that, so damage in it is found all the same.</summary>
-    private static long ClaimedEndOfLeaf(byte* start, long headBytes)
-    {
-        long at = headBytes - PageFormat.ElementBytes;
-        PageElement last = Unsafe.ReadUnaligned<PageElement>(start + at);
-        return at + last.Word1 + last.Word2 + last.Word3;
     }
 
     private bool IsInMap(byte* place) => place >= _base && place < _base + Meta.SizeBytes;

@@ -118,7 +118,8 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
         }
         ReadOnlySpan<byte> userKey = KeyValueFields.Parse(value).Key;
         bool kept = KeepRule.Keeps(_pinned!.View, userKey, record, revision, out bool trimsEntry);
-        _hasher.Add(record, tombstone, kept, stored.Key, value, stored);
+        if (_hasher.Counts(record, tombstone, kept))
+            _hasher.Add(stored.Key, value, stored);
         if (trimsEntry)
             _touched.Add(userKey.ToArray());
         return kept;

@@ -23,19 +23,14 @@ internal struct KeyValueHasher(long compactRevision, long revision, bool keepsAn
     /// <summary>Whether it depends on the index if a record of this revision counts.</summary>
     public readonly bool NeedsKeep(Revision record) => keepsAny && record.Main <= compactRevision;
 
-    /// <param name="record">Its revision.</param>
-    /// <param name="tombstone">It is a deletion.</param>
     /// <param name="kept">A compaction keeps it; ignored unless <see cref="NeedsKeep"/>.</param>
-    /// <param name="key">Its raw key.</param>
-    /// <param name="value">Its raw value.</param>
-    /// <param name="pages">The cursor that has read it, unless it is pending.</param>
-    public void Add(Revision record, bool tombstone, bool kept, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, BoltCursor pages)
-    {
-        if (record.Main > revision || (NeedsKeep(record) && !kept))
-            return;
+    public readonly bool Counts(Revision record, bool tombstone, bool kept) =>
+        record.Main <= revision && (kept || !NeedsKeep(record))
         // Compat: older servers removed a tombstone at the compacted revision, newer ones keep it; nobody hashes it.
-        if (tombstone && record.Main == compactRevision)
-            return;
+        && !(tombstone && record.Main == compactRevision);
+
+    /// <summary>Takes the raw key and value of a record that <see cref="Counts"/>.</summary>
+    /// <param name="pages">The cursor that has read it, unless it is pending.</param>
+    public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, BoltCursor pages) =>
         _crc = pages.UpdateCrc(Crc32C.Update(_crc, key), value);
-    }
 }

@@ -134,8 +134,8 @@ internal readonly struct StoreReader(MvccStore store)
                 continue;
             bool kept = hasher.NeedsKeep(cursor.Revision)
                 && KeepRule.KeepsForHash(view.Index, KeyValueFields.Parse(cursor.Value).Key, cursor.Revision, revision);
-            ReadOnlySpan<byte> stored = RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone);
-            hasher.Add(cursor.Revision, cursor.IsTombstone, kept, stored, cursor.Value, cursor.Pages);
+            if (hasher.Counts(cursor.Revision, cursor.IsTombstone, kept))
+                hasher.Add(RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone), cursor.Value, cursor.Pages);
         }
         return hasher.Result;
     }

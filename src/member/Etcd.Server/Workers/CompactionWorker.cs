@@ -39,6 +39,7 @@ internal sealed class CompactionWorker : IDisposable
 
     public void Start()
     {
+        _store.CompactionArrived = _loop.Wake;
         _loop.Start(Step);
         _loop.Wake();
     }

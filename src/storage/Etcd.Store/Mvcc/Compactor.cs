@@ -58,16 +58,18 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
     public void Schedule(CompactionJob job) => _unpublished.Add(job);
 
     /// <summary>After a publication.</summary>
-    public void Release()
+    /// <returns>Whether a job may run now that could not before.</returns>
+    public bool Release()
     {
         if (_unpublished.Count == 0)
-            return;
+            return false;
         lock (_lock)
         {
             foreach (CompactionJob job in _unpublished)
                 _jobs.Enqueue(job);
         }
         _unpublished.Clear();
+        return true;
     }
 
     /// <summary>Compacts some index entries.</summary>

@@ -99,6 +99,9 @@ public sealed class MvccStore : IDisposable
     /// <summary>Whether a compaction is scheduled and not finished.</summary>
     public bool HasCompactionWork => Volatile.Read(ref _compactor).HasWork;
 
+    /// <summary>Called on the apply thread when a compaction may begin.</summary>
+    public Action? CompactionArrived { get; set; }
+
     /// <summary>A counter that grows with each write to any bucket during one entry. Only the apply thread may read it.</summary>
     internal int DatabaseWrites => _backend.ActiveOperations;
 
@@ -288,7 +291,8 @@ public sealed class MvccStore : IDisposable
         _isDirty = false;
         _compactor.CompactIndex();
         _index.Publish(_writer.CurrentRevision, _compactedRevision);
-        _compactor.Release();
+        if (_compactor.Release())
+            CompactionArrived?.Invoke();
         Watches.Publish(_changes, _writer.CurrentRevision);
         _changes.Clear();
     }

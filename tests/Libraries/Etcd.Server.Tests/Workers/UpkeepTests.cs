@@ -1,3 +1,4 @@
+using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Tests.Clusters;
@@ -8,6 +9,7 @@ using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Etcd.Server.Tests.Workers;
 
@@ -55,6 +57,22 @@ public sealed class UpkeepTests
         await Wait.UntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
 
         Assert.True(TimeProvider.System.GetElapsedTime(began) > interval * 1.9, "three batches have two pauses between them");
+    }
+
+    [Fact]
+    public async Task Compaction_WhileTheClockStands_BeginsWithoutATick()
+    {
+        var clock = new FakeTimeProvider();
+        await using Member member = await Member.StartAsync(
+            new CrashDisk(1), LoneMember.Options, new MemoryNetwork().NewLinks(), new Unobserved(), clock, Logger.None,
+            CancellationToken.None);
+        for (; !member.Ready.IsCompleted; await Task.Delay(10, TestContext.Current.CancellationToken))
+            clock.Advance(TimeSpan.FromMilliseconds(10));
+        await member.PutAsync("k");
+
+        await CompactAsync(member);
+
+        await Wait.UntilAsync(() => member.Rooms.Mvcc.CompactionHashes.Count > 0, "the compaction does not begin");
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed class Invocation(FlagSet flags, Terminal terminal, CancellationT
 
     public static IFileSystem Files => RealFileSystem.Instance;
 
-    public Keyring Keys => field ??= KeyFlag.ReadOrBorrow(this, LocalMember.Find(Terminal));
+    public Keyring Keys => field ??= KeyFlag.ReadOrBorrow(this);
 
     /// <summary>Writes log lines to standard error, in etcdutl's format.</summary>
     public Logger Log => TerminalLog.For(Terminal, "etcdutl", console: true);

@@ -37,10 +37,10 @@ internal static class SearchCommand
         string format = invocation.Format;
         if (format is not ("simple" or "table" or "json"))
             throw new ExitException(ExitCode.BadFeature, $"audit search has the output formats simple, table and json, not {format}");
-        Keyring? opened = null;
+        using Keyring keys = KeyFlag.ReadOrBorrow(invocation);
         var search = new AuditSearch
         {
-            Keys = new(() => opened = KeyFlag.ReadOrBorrow(invocation, LocalMember.Find(invocation.Terminal))),
+            Keys = keys,
             Key = BytesOf(invocation, "key"),
             Prefix = BytesOf(invocation, "prefix"),
             User = BytesOf(invocation, "user"),
@@ -52,16 +52,7 @@ internal static class SearchCommand
             throw CommandRun.BadArguments("--until is before --since");
         using Evidence evidence = await Evidence.OpenAsync(invocation);
         int limit = invocation.Flags.Unsigned("limit") is > 0 and var most ? (int)most : int.MaxValue;
-        ChainVerifier verifier;
-        Func<Verification, SearchResult> finish;
-        try
-        {
-            verifier = search.Read(files, limit, out finish);
-        }
-        finally
-        {
-            opened?.Dispose();
-        }
+        ChainVerifier verifier = search.Read(files, limit, out Func<Verification, SearchResult> finish);
         SearchResult found = finish(await evidence.ConcludeAsync(verifier, invocation.Interrupted));
         ByteWriter output = invocation.ResultOutput();
         if (invocation.WritesJson)

@@ -24,6 +24,15 @@ internal static class KeyFlag
     public static Keyring Read(CommandRun run, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null) =>
         Open(run.Terminal, run.Flags.Text(Name), ofMember, memberVariables);
 
+    /// <summary>Falls back on the key of this machine's member. Finding that asks systemd, so it waits until data is encrypted.</summary>
+    public static Keyring ReadOrBorrow(CommandRun run)
+    {
+        bool isGiven = run.Flags.Text(Name).Length > 0 || run.Terminal.Environment.GetValueOrDefault(Variable) is [_, ..];
+        return isGiven ? Find() : Keyring.WhenNeeded(Find);
+
+        Keyring Find() => ReadOrBorrow(run, LocalMember.Find(run.Terminal));
+    }
+
     /// <summary>Falls back on the key of a member that the caller has not named. The data may be plain, so that key need not be
     /// usable.</summary>
     public static Keyring ReadOrBorrow(CommandRun run, MemberSettings? member)

@@ -7,30 +7,40 @@ using Etcd.Foundation.Threading;
 namespace Etcd.Encryption;
 
 /// <summary>The operator's keys, and the data keys that they have opened. Thread-safe; a method that asks a source blocks.</summary>
-/// <param name="sources">The first wraps new data keys, and all may open old ones.</param>
-/// <param name="recovery">Wraps each new data key, too. Its private half is kept elsewhere.</param>
-/// <param name="random">Null, except in the simulator.</param>
-public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recovery = null, Func<int, byte[]>? random = null) : IDisposable
+public sealed class Keyring : IDisposable
 {
-    private readonly Func<int, byte[]> _random = random ?? SecureRandom.GetBytes;
+    private readonly Lazy<IReadOnlyList<IKeySource>> _sources;
+    private readonly IKeySource? _recovery;
+    private readonly Func<int, byte[]> _random;
     private readonly ConcurrentDictionary<string, DataKey> _opened = new();
     private volatile DataKey? _current;
+
+    /// <param name="sources">The first wraps new data keys, and all may open old ones.</param>
+    /// <param name="recovery">Wraps each new data key, too. Its private half is kept elsewhere.</param>
+    /// <param name="random">Null, except in the simulator.</param>
+    public Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recovery = null, Func<int, byte[]>? random = null) =>
+        (_sources, _recovery, _random) = (new(sources), recovery, random ?? SecureRandom.GetBytes);
+
+    private Keyring(Func<Keyring> open) => (_sources, _random) = (new(() => open().Sources), SecureRandom.GetBytes);
 
     /// <summary>Opens nothing and encrypts nothing.</summary>
     public static Keyring None { get; } = new([]);
 
-    public bool IsEmpty => sources.Count == 0;
+    public bool IsEmpty => Sources.Count == 0;
 
     /// <summary>Of the source that wraps; null if there is none.</summary>
-    public string? Location => IsEmpty ? null : sources[0].Location;
+    public string? Location => IsEmpty ? null : Sources[0].Location;
 
-    public bool HasRecoveryKey => recovery is not null;
+    public bool HasRecoveryKey => _recovery is not null;
 
     /// <summary>Whether a start may succeed although a source cannot be used.</summary>
-    public bool HasSeveralSources => sources.Count > 1 || HasRecoveryKey;
+    public bool HasSeveralSources => Sources.Count > 1 || HasRecoveryKey;
 
     /// <summary>What new files are encrypted with; null leaves them plain.</summary>
     public DataKey? Current => _current;
+
+    /// <summary>A keyring with the sources of one that is slow to find. Plain data does not need them.</summary>
+    public static Keyring WhenNeeded(Func<Keyring> open) => new(open);
 
     /// <summary>Makes a key the <see cref="Current"/> one.</summary>
     public void Use(DataKey key)
@@ -41,7 +51,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
 
     /// <summary>A keyring that asks the sources again for every data key, as another process would. It shares them: do not dispose
     /// it.</summary>
-    public Keyring WithoutCache() => new(sources, recovery, _random) { _current = _current };
+    public Keyring WithoutCache() => new(Sources, _recovery, _random) { _current = _current };
 
     /// <summary>Makes a data key, and checks that it can be opened again.</summary>
     /// <exception cref="KeyException">A source cannot be used.</exception>
@@ -79,7 +89,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
     {
         ThreadRules.AssertMayBlock("a key source is asked");
         List<UnusableSource> found = [];
-        foreach (IKeySource source in (sources.Count > 1 ? sources : []).Append(recovery).OfType<IKeySource>())
+        foreach (IKeySource source in (Sources.Count > 1 ? Sources : []).Append(_recovery).OfType<IKeySource>())
         {
             try
             {
@@ -95,7 +105,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
 
     /// <inheritdoc cref="IKeySource.Renew"/>
     public IReadOnlyList<Expiry> Renew(CancellationToken cancellationToken) =>
-        [.. sources.SelectMany(source => source.Renew(cancellationToken)).DistinctBy(static one => (one.What, one.Cause, one.Fix))];
+        [.. Sources.SelectMany(source => source.Renew(cancellationToken)).DistinctBy(static one => (one.What, one.Cause, one.Fix))];
 
     /// <summary>The data key of a file. The sources are asked once for each.</summary>
     /// <param name="header">As <see cref="DataKey.Header"/>.</param>
@@ -122,12 +132,14 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
 
     public void Dispose()
     {
-        foreach (IKeySource source in sources)
+        foreach (IKeySource source in _sources.IsValueCreated ? Sources : [])
             source.Dispose();
-        recovery?.Dispose();
+        _recovery?.Dispose();
     }
 
-    private IEnumerable<IKeySource> Wrapping => recovery is null ? [sources[0]] : [sources[0], recovery];
+    private IReadOnlyList<IKeySource> Sources => _sources.Value;
+
+    private IEnumerable<IKeySource> Wrapping => _recovery is null ? [Sources[0]] : [Sources[0], _recovery];
 
     private byte[] Unwrap(Envelope envelope, string path, CancellationToken cancellationToken)
     {
@@ -139,7 +151,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
                 $"give the source of {needed} with --encryption-key: file:PATH, vault:MOUNT/KEY or pkcs11:…");
         }
         KeyException? unusable = null;
-        foreach (IKeySource source in sources)
+        foreach (IKeySource source in Sources)
         {
             try
             {
@@ -155,11 +167,11 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
         }
         throw unusable ?? new KeyException(
             KeyError.Wrong,
-            $"wrong encryption key: {path} needs {needed}, and {string.Join(", ", sources.Select(static source => source.Location))} "
-            + (sources.Any(source => envelope.Keys.Any(wrapped => wrapped.KeyName == source.Location))
+            $"wrong encryption key: {path} needs {needed}, and {string.Join(", ", Sources.Select(static source => source.Location))} "
+            + (Sources.Any(source => envelope.Keys.Any(wrapped => wrapped.KeyName == source.Location))
                 ? "has another key under that name"
                 : "does not have it"),
-            sources[0].HowToCorrect()
+            Sources[0].HowToCorrect()
             ?? "give that key with --encryption-key; "
             + "to change the key, give the new one, a comma and the old one, or two lines in one file");
     }

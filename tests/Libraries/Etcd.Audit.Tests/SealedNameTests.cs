@@ -76,5 +76,5 @@ public sealed class SealedNameTests : IDisposable
     }
 
     private SearchResult Search(AuditSearch search, params AuditFile[] files) =>
-        (search with { Keys = new(_keys.WithoutCache()) }).Run(files, int.MaxValue);
+        (search with { Keys = _keys.WithoutCache() }).Run(files, int.MaxValue);
 }

@@ -18,6 +18,25 @@ public sealed class KeyringTests
     }
 
     [Fact]
+    public void WhenNeeded_LooksForItsSources_OnlyToOpenAKey()
+    {
+        int searches = 0;
+        Keyring Find()
+        {
+            searches++;
+            return new Keyring([new MemoryKeySource()]);
+        }
+
+        using (Keyring unused = Keyring.WhenNeeded(Find))
+            Assert.Null(unused.Current);
+        Assert.Equal(0, searches);
+
+        using Keyring keys = Keyring.WhenNeeded(Find);
+        Assert.Equal(_key.Id, keys.Open(_key.Header.Span, "file").Id);
+        Assert.Equal(1, searches);
+    }
+
+    [Fact]
     public void Open_WithoutTheKey_NamesTheKeysThatWouldDo()
     {
         KeyException missing = Assert.Throws<KeyException>(() => Keyring.None.Open(_key.Header.Span, "file"));

@@ -52,8 +52,8 @@ public sealed record AuditSearch
     /// <summary>The last moment that is included.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>Gives the keys that open sealed names. It is read only if a line has such names.</summary>
-    public Lazy<Keyring> Keys { get; init; } = new(Keyring.None);
+    /// <summary>The keys that open sealed names.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Searches without evidence from elsewhere.</summary>
     public SearchResult Run(IEnumerable<AuditFile> files, int limit)
@@ -67,7 +67,7 @@ public sealed record AuditSearch
     public ChainVerifier Read(IEnumerable<AuditFile> files, int limit, out Func<Verification, SearchResult> finish)
     {
         var newest = new PriorityQueue<SearchMatch, (DateTimeOffset Time, long Sequence)>();
-        var names = new NameOpener((envelope, file) => Keys.Value.Open(envelope, file));
+        var names = new NameOpener((envelope, file) => Keys.Open(envelope, file));
         long older = 0, unreadable = 0, lost = 0, counted = 0;
         HashSet<string> members = [], pastEnd = [];
         Dictionary<string, string[]> lastMembers = [];

@@ -26,7 +26,7 @@ internal sealed class AuditLogTarget : FuzzTarget
         _written.UnionWith(
             from lines in logs
             let file = new AuditFile("f", () => new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines) + "\n")))
-            from match in new AuditSearch { Keys = new(keys) }.Run([file], int.MaxValue).Matches
+            from match in new AuditSearch { Keys = keys }.Run([file], int.MaxValue).Matches
             select Encoding.UTF8.GetString(match.Line.Bytes.Span));
         Samples = [.. logs.SelectMany(static lines => new[] { lines, lines.Take(SampleLines) })
             .Select(static lines => Encoding.UTF8.GetBytes(string.Join('\n', lines) + "\n"))];
@@ -42,7 +42,7 @@ internal sealed class AuditLogTarget : FuzzTarget
         Func<Verification, SearchResult> finish;
         try
         {
-            verifier = new AuditSearch { Keys = new(keys) }.Read(files, int.MaxValue, out finish);
+            verifier = new AuditSearch { Keys = keys }.Read(files, int.MaxValue, out finish);
         }
         catch (Exception refusal) when (refusal is KeyException or AuditException)
         {

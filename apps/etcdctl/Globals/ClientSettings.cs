@@ -92,7 +92,7 @@ internal sealed record ClientSettings
                 Proxy = ProxyOf(terminal),
                 WaitsForHostNames = WaitsForHostNames,
                 Tls = tls,
-                TlsRefresh = tls is null ? null : (tls, Tls.FollowCertificate()),
+                TlsRefresh = tls is null ? null : (tls, Tls.FollowCertificate),
                 Credentials = Credentials,
                 AuthToken = AuthToken,
                 DialTimeout = TimeLimits.OfConnection(DialTimeout, CommandTimeout),

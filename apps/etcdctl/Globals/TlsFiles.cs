@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
 using Etcd.Certificates.Files;
 using Etcd.Certificates.Keys;
 using Etcd.Certificates.Verifying;
@@ -10,13 +9,14 @@ using Etcd.Cryptography.EncryptedKeys;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Platform;
 using Etcdctl.Cli;
-using ClientFiles = Etcd.Client.Connections.TlsFiles;
 
 namespace Etcdctl.Globals;
 
 /// <summary>The certificate files and switches that make up a client's TLS settings.</summary>
 internal sealed record TlsFiles(string Cert, string Key, string CaCert, string ServerName, bool IsInsecureTransport, bool SkipsVerification)
 {
+    private volatile Identity? _identity;
+
     /// <summary>Has the password of <see cref="Key"/>, if that is encrypted.</summary>
     public string KeyPasswordFile { get; init; } = "";
 
@@ -66,10 +66,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         try
         {
             if (Cert.Length > 0)
-            {
-                options.ClientCertificateContext =
-                    KeyPair.Read(Read(Flags.Cert, Cert), ReadKey(), new KeyProtection(KeyPasswordFile)).Context;
-            }
+                options.ClientCertificateContext = ReadIdentity();
             CertificatePool? trusted =
                 CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read(Flags.CaCert, CaCert))) : null;
             options.RemoteCertificateValidationCallback =
@@ -82,23 +79,30 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         }
     }
 
-    /// <summary>Gives each connection after the first the certificate that the files have then, so that a watch outlives a key.</summary>
-    public Action<SslClientAuthenticationOptions> FollowCertificate()
+    /// <summary>Gives a new connection the certificate that the files have now, so that a watch outlives a key.</summary>
+    public void FollowCertificate(SslClientAuthenticationOptions options)
     {
-        var files = new Lazy<ClientFiles>(() => new(authorityFile: null, Cert, Key, KeyPasswordFile), LazyThreadSafetyMode.PublicationOnly);
-        int connections = 0;
-        return options =>
+        if (Cert.Length == 0)
+            return;
+        try
         {
-            try
-            {
-                if (Cert.Length > 0 && Interlocked.Increment(ref connections) > 1)
-                    files.Value.Refresh(options);
-            }
-            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or CryptographicException)
-            {
-                // They are being replaced, and the next connection looks again.
-            }
-        };
+            options.ClientCertificateContext = ReadIdentity();
+        }
+        catch (Exception problem) when (problem is ExitException or UnusableFileException)
+        {
+            // They are being replaced. What was read last may still do, and the next connection looks again.
+            options.ClientCertificateContext = _identity!.Context;
+        }
+        WeakIdentity.Allow(options);
+    }
+
+    /// <summary>Parsing a key takes longer than a call, so it is repeated only if the files have changed.</summary>
+    private SslStreamCertificateContext ReadIdentity()
+    {
+        (PemFile certificate, PemFile key) = (Read(Flags.Cert, Cert), ReadKey());
+        if (_identity is not { } known || (known.Certificate, known.Key) != (certificate.Text, key.Text))
+            _identity = known = new(certificate.Text, key.Text, KeyPair.Read(certificate, key, new KeyProtection(KeyPasswordFile)).Context);
+        return known.Context;
     }
 
     private PemFile ReadKey() => Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed"))
@@ -120,4 +124,6 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
             throw Invocation.BadArguments(FileProblem.Describe("open", file, problem));
         }
     }
+
+    private sealed record Identity(string Certificate, string Key, SslStreamCertificateContext Context);
 }

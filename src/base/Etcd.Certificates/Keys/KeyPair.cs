@@ -18,14 +18,13 @@ public sealed class KeyPair
     private readonly byte[] _keyDer;
     private readonly Lazy<SslStreamCertificateContext> _context;
 
-    private KeyPair(List<X509Certificate2> chain, byte[] keyDer, PemFile keyFile, TlsKeys keys)
+    private KeyPair(List<X509Certificate2> chain, AsymmetricAlgorithm key, byte[] der, PemFile keyFile, TlsKeys keys)
     {
-        (Certificate, Intermediates, _keyDer) = (chain[0], chain[1..], keyDer);
+        (Certificate, Intermediates, _keyDer) = (chain[0], chain[1..], Rewrite(key, der));
         _context = new(() =>
         {
             try
             {
-                using AsymmetricAlgorithm key = PrivateKeys.Read(keyDer);
                 return TlsContexts.Create(Certificate, Intermediates, key, keys);
             }
             catch (CryptographicException rejected)
@@ -80,7 +79,7 @@ public sealed class KeyPair
     internal static KeyPair Read(PemFile certificateFile, PemFile keyFile, KeyProtection protection, TlsKeys keys)
     {
         List<X509Certificate2> chain = [.. ReadChain(certificateFile, keyFile, out UnusableFileException? damage)];
-        using AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection, out byte[] der);
+        AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection, out byte[] der);
         if (!PrivateKeys.Matches(key, chain[0].PublicKey))
         {
             throw keyFile.Reject(
@@ -90,7 +89,7 @@ public sealed class KeyPair
                 $"is not the key of {certificateFile.Path} (subject {DistinguishedNames.Format(chain[0].SubjectName.RawData)}): name the key "
                 + "that was made together with that certificate, or issue the certificate again for this key");
         }
-        return new KeyPair(chain, Rewrite(key, der), keyFile, keys) { Damage = damage };
+        return new KeyPair(chain, key, der, keyFile, keys) { Damage = damage };
     }
 
     /// <summary>OpenSSL reads fewer forms than Go. .NET cannot write an RSA key with more than two primes, which stays as it is.</summary>

@@ -36,11 +36,13 @@ internal static class SuitablePlans
     public static ulong? LastFinderOf(PlantedBug bug) => bug switch
     {
         PlantedBug.CompactionDropsTombstone => 209,
-        PlantedBug.DatabaseAheadOfLog => 28,
-        PlantedBug.ExpiredCandidateWins => 17,
+        PlantedBug.DatabaseAheadOfLog => 11,
+        PlantedBug.ExpiredCandidateWins => 10,
+        PlantedBug.LeaderTakesEveryRepeat => 15,
         PlantedBug.LocalReadAfterCrash => 3,
-        PlantedBug.ProposesAppliedRequestAgain => 30,
-        PlantedBug.ReadsAloneDuringPromotion => 35,
+        PlantedBug.ProposesAgainAtElection => 4,
+        PlantedBug.ProposesAppliedRequestAgain => 27,
+        PlantedBug.ReadsAloneDuringPromotion => 57,
         PlantedBug.RotationDoesNotWaitForClients => 20,
         PlantedBug.ShareIsZero => 88,
         PlantedBug.TransferWithoutEvidence => 58,

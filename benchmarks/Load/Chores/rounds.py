@@ -54,6 +54,8 @@ def measure(chore: Chore, stage: Folder) -> Cost:
     with stage.shell.beside(chore.beside) if chore.beside else contextlib.nullcontext():
         if chore.before:
             run(chore.before)
+        if stage.size == 'large':
+            stage.cache_databases()
         cpu_before = stage.member_cpu_seconds()
         try:
             cost = run(chore.command) if isinstance(chore.command, str) else chore.command(stage)

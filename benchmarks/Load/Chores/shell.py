@@ -40,6 +40,8 @@ class Shell:
         # The caller's ETCDCTL_ENDPOINTS or proxy must not lead a chore to a real cluster.
         self.variables = {name: value for name, value in os.environ.items() if not name.startswith('ETCD') and 'proxy' not in name.lower()}
         self.variables |= {'PATH': f"{side.folder}:{os.environ['PATH']}", 'BASH_ENV': str(HERE / 'functions.sh'), 'HOME': str(folder)}
+        # Go's programs ignore a machine's preference for P-384 as the key exchange, which costs ours 12 ms for each connection.
+        self.variables['OPENSSL_CONF'] = str(HERE.parent / 'x25519.cnf')
 
     def start(self, line: str, log: str, wrapper: tuple[str, ...] = ()) -> subprocess.Popen[bytes]:
         with open(self.folder / log, 'wb') as errors:

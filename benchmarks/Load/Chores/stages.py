@@ -73,6 +73,10 @@ class Folder:
             kill(member)
         subprocess.run(['rm', '-rf', self.shell.folder], check=True)
 
+    def cache_databases(self) -> None:
+        """A machine may drop the pages of files that are not in use, as are those of a side that waits for its turn."""
+        self.shell.run(r'find . -type f \( -name db -o -name saved.db \) -exec cat {} +')
+
     def member_cpu_seconds(self) -> dict[int, float]:
         """By process ID. The number of the clock is that of clock_getcpuclockid(3)."""
         return {member.pid: time.clock_gettime(~member.pid << 3 | 2) for member in self.members.values() if member.poll() is None}
@@ -134,8 +138,18 @@ class Cluster(EmptyCluster):
         if self.side.is_encrypted:
             self.shell.run('etcdctl encryption status --wait')
 
-    def restart_member(self) -> Cost:
+    def stop_member(self) -> Cost:
+        cost = self.stop_follower()
+        self.start_follower()
+        return cost
+
+    def start_member(self) -> Cost:
         self.stop_follower()
+        return self.start_follower()
+
+    def start_member_after_boot(self) -> Cost:
+        self.stop_follower()
+        self.shell.run('sync; find m2 -type f -exec dd if={} iflag=nocache count=0 \\;')
         return self.start_follower()
 
     def replace_member(self) -> Cost:
@@ -146,10 +160,12 @@ class Cluster(EmptyCluster):
         self.stop_follower()
         self.shell.run(f'etcdctl member remove "$(id_of m2)"; rm -r m2; sync; await etcdctl member add m2 --peer-urls {self.peers[2]}')
 
-    def stop_follower(self) -> None:
+    def stop_follower(self) -> Cost:
         self.shell.run('await lead m0')
+        began = time.perf_counter()
         self.members[2].terminate()
         self.members[2].wait()
+        return Cost(time.perf_counter() - began)
 
     def start_follower(self) -> Cost:
         began = time.perf_counter()

@@ -15,9 +15,6 @@ internal sealed class PartUpload(
     /// <summary>A receiver without room rejects the first part, again and again.</summary>
     private const int MostFirstBytes = 100_000;
 
-    /// <summary>Above this pace, the link would wait for the denser compression.</summary>
-    private const int SlowBytesPerSecond = 25_000_000;
-
     private static readonly TimeSpan s_leastPatience = TimeSpan.FromSeconds(5), s_pause = TimeSpan.FromMilliseconds(500);
 
     private readonly byte[] _plain = new byte[Math.Min(options.SnapshotPartBytes, whole.DatabaseBytes)];
@@ -29,18 +26,15 @@ internal sealed class PartUpload(
     public async Task RunAsync(PartPost post, CancellationToken cancellationToken)
     {
         byte[] sending = new byte[SnapshotPart.RoomFor(_plain.Length)], next = new byte[sending.Length];
-        bool isSlow = false;
-        Task<int> packing = PackAsync(next, isSlow);
+        Task<int> packing = PackAsync(next);
         try
         {
             while (await packing is > 0 and var bytes)
             {
                 (sending, next) = (next, sending);
                 SnapshotPart head = _packed;
-                packing = PackAsync(next, isSlow);
-                long began = clock.GetTimestamp();
+                packing = PackAsync(next);
                 await SendAsync(post, sending.AsMemory(0, bytes), head, cancellationToken);
-                isSlow = clock.GetElapsedTime(began).TotalSeconds * SlowBytesPerSecond > bytes;
             }
         }
         finally
@@ -51,15 +45,14 @@ internal sealed class PartUpload(
     }
 
     /// <returns>Encoded bytes of the next part; 0 after the last.</returns>
-    private Task<int> PackAsync(byte[] encoded, bool isLinkSlow) => options.Executor.RunBlockingAsync(() =>
+    private Task<int> PackAsync(byte[] encoded) => options.Executor.RunBlockingAsync(() =>
     {
         int wanted = _packed.End == 0 ? Math.Min(_plain.Length, MostFirstBytes) : _plain.Length;
         ReadOnlySpan<byte> plain = _plain.AsSpan(0, read(_plain.AsMemory(0, wanted)));
         if (plain.IsEmpty)
             return 0;
         _packed = _packed with { Offset = _packed.End, Bytes = plain.Length, Crc = Crc32C.Update(_packed.Crc, plain) };
-        ZstdEffort effort = !options.Keys.IsEmpty ? ZstdEffort.Runs : isLinkSlow ? ZstdEffort.Codes : ZstdEffort.Repeats;
-        return _packed.Encode(plain, encoded, effort);
+        return _packed.Encode(plain, encoded, isEncrypted: !options.Keys.IsEmpty);
     });
 
     /// <remarks>The database grows while its old state is held. So a part is tried only for as long as it would take to begin

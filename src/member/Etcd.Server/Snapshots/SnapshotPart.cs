@@ -45,7 +45,7 @@ public readonly record struct SnapshotPart(ulong TransferId, ulong Index, long D
 
     /// <param name="encoded">Has <see cref="RoomFor"/> the bytes.</param>
     /// <returns>Bytes written.</returns>
-    internal int Encode(ReadOnlySpan<byte> plain, Span<byte> encoded, ZstdEffort effort = ZstdEffort.Codes)
+    internal int Encode(ReadOnlySpan<byte> plain, Span<byte> encoded, bool isEncrypted = false)
     {
         BinaryPrimitives.WriteUInt32BigEndian(encoded, Version);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[4..], TransferId);
@@ -54,7 +54,7 @@ public readonly record struct SnapshotPart(ulong TransferId, ulong Index, long D
         BinaryPrimitives.WriteInt64BigEndian(encoded[28..], Offset);
         BinaryPrimitives.WriteInt32BigEndian(encoded[36..], Bytes);
         BinaryPrimitives.WriteUInt32BigEndian(encoded[40..], Crc);
-        return HeadBytes + Zstd.Compress(plain, encoded[HeadBytes..], effort);
+        return HeadBytes + Zstd.Compress(plain, encoded[HeadBytes..], isEncrypted);
     }
 
     /// <param name="plain">Of <see cref="Bytes"/>.</param>

@@ -15,8 +15,6 @@ namespace Etcdctl.Globals;
 /// <summary>The certificate files and switches that make up a client's TLS settings.</summary>
 internal sealed record TlsFiles(string Cert, string Key, string CaCert, string ServerName, bool IsInsecureTransport, bool SkipsVerification)
 {
-    private volatile Identity? _identity;
-
     /// <summary>Has the password of <see cref="Key"/>, if that is encrypted.</summary>
     public string KeyPasswordFile { get; init; } = "";
 
@@ -26,6 +24,10 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     /// <summary>Whether endpoints without a scheme get TLS.</summary>
     public bool IsUsed =>
         Cert.Length > 0 || Key.Length > 0 || CaCert.Length > 0 || ServerName.Length > 0 || !IsInsecureTransport || SkipsVerification;
+
+    private FollowedFiles<(PemFile Certificate, PemFile Key), SslStreamCertificateContext> Identity => field ??= new(
+        () => (Read(Flags.Cert, Cert), ReadKey()),
+        files => KeyPair.Read(files.Certificate, files.Key, new KeyProtection(KeyPasswordFile)).Context);
 
     /// <exception cref="ExitException">A flag is set to an empty name.</exception>
     public static TlsFiles From(FlagSet flags)
@@ -66,14 +68,14 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         try
         {
             if (Cert.Length > 0)
-                options.ClientCertificateContext = ReadIdentity();
+                options.ClientCertificateContext = Identity.Read();
             CertificatePool? trusted =
                 CaCert.Length > 0 ? new CertificatePool(CertificateFiles.ReadTrusted(Read(Flags.CaCert, CaCert))) : null;
             options.RemoteCertificateValidationCallback =
                 SkipsVerification ? static (_, _, _, _) => true : ServerCertificateCheck.By(trusted);
             return WeakIdentity.Allow(options);
         }
-        catch (UnusableFileException unusable)
+        catch (Exception unusable) when (unusable is UnusableFileException or IOException)
         {
             throw Invocation.BadArguments(unusable.Message);
         }
@@ -84,29 +86,12 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     {
         if (Cert.Length == 0)
             return;
-        try
-        {
-            options.ClientCertificateContext = ReadIdentity();
-        }
-        catch (Exception problem) when (problem is ExitException or UnusableFileException)
-        {
-            // They are being replaced. What was read last may still do, and the next connection looks again.
-            options.ClientCertificateContext = _identity!.Context;
-        }
+        options.ClientCertificateContext = Identity.ReadOrKeep();
         WeakIdentity.Allow(options);
     }
 
-    /// <summary>Parsing a key takes longer than a call, so it is repeated only if the files have changed.</summary>
-    private SslStreamCertificateContext ReadIdentity()
-    {
-        (PemFile certificate, PemFile key) = (Read(Flags.Cert, Cert), ReadKey());
-        if (_identity is not { } known || (known.Certificate, known.Key) != (certificate.Text, key.Text))
-            _identity = known = new(certificate.Text, key.Text, KeyPair.Read(certificate, key, new KeyProtection(KeyPasswordFile)).Context);
-        return known.Context;
-    }
-
     private PemFile ReadKey() => Os.IsUnix && FileStatus.Read(Key) is null && File.Exists(Path.ChangeExtension(Key, "sealed"))
-        ? throw Invocation.BadArguments(
+        ? throw new IOException(
             $"open {Key}: root's key is sealed, and the member on this machine puts it into memory when it starts; "
             + "start it, or run this on another member's machine")
         : Read(Flags.Key, Key);
@@ -114,16 +99,14 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
     private static PemFile Read(string flag, string file)
     {
         if (!Path.IsPathRooted(file) && PathBytes.InWorkingDirectory() is { } notText)
-            throw Invocation.BadArguments($"{flag}={file}: {notText}");
+            throw new IOException($"{flag}={file}: {notText}");
         try
         {
             return PemFile.OfClient(flag, file, TextFile.DecodePem(InputLimit.Pem.ReadKeepingPipes(file)));
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            throw Invocation.BadArguments(FileProblem.Describe("open", file, problem));
+            throw new IOException(FileProblem.Describe("open", file, problem), problem);
         }
     }
-
-    private sealed record Identity(string Certificate, string Key, SslStreamCertificateContext Context);
 }

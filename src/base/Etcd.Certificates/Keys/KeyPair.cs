@@ -80,7 +80,9 @@ public sealed class KeyPair
     {
         List<X509Certificate2> chain = [.. ReadChain(certificateFile, keyFile, out UnusableFileException? damage)];
         AsymmetricAlgorithm key = ReadKey(keyFile, certificateFile, protection, out byte[] der);
-        if (!PrivateKeys.Matches(key, chain[0].PublicKey))
+        if (PrivateKeys.Matches(key, chain[0].PublicKey))
+            return new KeyPair(chain, key, der, keyFile, keys) { Damage = damage };
+        using (key)
         {
             throw keyFile.Reject(
                 PrivateKeys.PublicKeyOf(key).Oid.Value == chain[0].PublicKey.Oid.Value
@@ -89,7 +91,6 @@ public sealed class KeyPair
                 $"is not the key of {certificateFile.Path} (subject {DistinguishedNames.Format(chain[0].SubjectName.RawData)}): name the key "
                 + "that was made together with that certificate, or issue the certificate again for this key");
         }
-        return new KeyPair(chain, key, der, keyFile, keys) { Damage = damage };
     }
 
     /// <summary>OpenSSL reads fewer forms than Go. .NET cannot write an RSA key with more than two primes, which stays as it is.</summary>

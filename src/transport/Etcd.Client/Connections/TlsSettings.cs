@@ -3,7 +3,6 @@ using Etcd.Certificates.Files;
 using Etcd.Certificates.Keys;
 using Etcd.Certificates.Verifying;
 using Etcd.Cryptography.EncryptedKeys;
-using Etcd.Foundation.Files;
 
 namespace Etcd.Client.Connections;
 
@@ -11,31 +10,22 @@ namespace Etcd.Client.Connections;
 internal static class TlsSettings
 {
     /// <summary>Trusts the authorities of this machine.</summary>
-    public static SslClientAuthenticationOptions Default() =>
-        FromFiles(authorityFile: null, certificateFile: null, keyFile: null, passwordFile: null);
+    public static SslClientAuthenticationOptions Default() => Parse(files: default, passwordFile: null);
 
-    /// <inheritdoc cref="EtcdClientOptions.WithTls"/>
-    public static SslClientAuthenticationOptions FromFiles(
-        string? authorityFile, string? certificateFile, string? keyFile, string? passwordFile)
+    /// <summary>A file that is not given is null. Certificate and key are given together.</summary>
+    public static SslClientAuthenticationOptions Parse((PemFile? Authority, PemFile? Certificate, PemFile? Key) files, string? passwordFile)
     {
-        if ((certificateFile is null) != (keyFile is null))
-            throw new ArgumentException("A certificate needs a key, and a key needs a certificate.", certificateFile is null ? nameof(certificateFile) : nameof(keyFile));
         HomeFolder.EnsureIfUnknown();
-        CertificatePool? trusted = authorityFile is null ? null
-            : new CertificatePool(CertificateFiles.ReadTrusted(Read(nameof(authorityFile), authorityFile)));
+        CertificatePool? trusted = files.Authority is null ? null : new CertificatePool(CertificateFiles.ReadTrusted(files.Authority));
         var tls = new SslClientAuthenticationOptions
         {
             CertificateChainPolicy = ServerCertificateCheck.NoLookups,
             RemoteCertificateValidationCallback = ServerCertificateCheck.By(trusted),
         };
-        if (certificateFile is null)
+        if (files.Certificate is null)
             return tls;
         var protection = new KeyProtection(passwordFile ?? "", $"KeyPasswordFile or {KeyProtection.Flag}");
-        tls.ClientCertificateContext =
-            KeyPair.Read(Read(nameof(certificateFile), certificateFile), Read(nameof(keyFile), keyFile!), protection).Context;
+        tls.ClientCertificateContext = KeyPair.Read(files.Certificate, files.Key!, protection).Context;
         return WeakIdentity.Allow(tls);
     }
-
-    private static PemFile Read(string parameter, string file) =>
-        PemFile.OfClient(parameter, file, TextFile.DecodePem(InputLimit.Pem.ReadKeepingPipes(file)));
 }

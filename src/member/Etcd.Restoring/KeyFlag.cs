@@ -24,13 +24,14 @@ internal static class KeyFlag
     public static Keyring Read(CommandRun run, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null) =>
         Open(run.Terminal, run.Flags.Text(Name), ofMember, memberVariables);
 
-    /// <summary>Falls back on the key of this machine's member. Finding that asks systemd, so it waits until data is encrypted.</summary>
+    /// <summary>Falls back on the key and the variables of this machine's member. Finding them asks systemd, so that waits until they
+    /// are needed.</summary>
     public static Keyring ReadOrBorrow(CommandRun run)
     {
-        bool isGiven = run.Flags.Text(Name).Length > 0 || run.Terminal.Environment.GetValueOrDefault(Variable) is [_, ..];
-        return isGiven ? Find() : Keyring.WhenNeeded(Find);
-
-        Keyring Find() => ReadOrBorrow(run, LocalMember.Find(run.Terminal));
+        var member = new Lazy<MemberSettings?>(() => LocalMember.Find(run.Terminal));
+        return FindNamed(run.Terminal, run.Flags.Text(Name)) is { } keys
+            ? SourcesFor(run.Terminal, name => member.Value?.Variables.GetValueOrDefault(name)).Open(keys)
+            : Keyring.WhenNeeded(() => ReadOrBorrow(run, member.Value));
     }
 
     /// <summary>Falls back on the key of a member that the caller has not named. The data may be plain, so that key need not be
@@ -49,19 +50,23 @@ internal static class KeyFlag
 
     /// <inheritdoc cref="Read"/>
     public static Keyring Open(
-        Terminal terminal, string given, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null)
-    {
-        string?[] choices = [given, terminal.Environment.GetValueOrDefault(Variable), ofMember];
-        return SourcesFor(terminal, memberVariables).Open(choices.FirstOrDefault(static choice => !string.IsNullOrEmpty(choice)) ?? "");
-    }
+        Terminal terminal, string given, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null) =>
+        SourcesFor(terminal, memberVariables).Open(FindNamed(terminal, given) ?? ofMember ?? "");
 
     /// <inheritdoc cref="Read" path="/param"/>
-    public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) => new(name =>
+    public static KeySources SourcesFor(Terminal terminal, IReadOnlyDictionary<string, string>? memberVariables) =>
+        SourcesFor(terminal, name => memberVariables?.GetValueOrDefault(name));
+
+    /// <returns>The flag's value, or else the variable's; null if both are empty.</returns>
+    private static string? FindNamed(Terminal terminal, string given) =>
+        (given.Length > 0 ? given : terminal.Environment.GetValueOrDefault(Variable)) is [_, ..] keys ? keys : null;
+
+    private static KeySources SourcesFor(Terminal terminal, Func<string, string?> memberVariable) => new(name =>
     {
         try
         {
             Func<string, string?> find = terminal.IsConsole ? ServiceCredentials.FindPath : static _ => null;
-            string? value = terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name);
+            string? value = terminal.Environment.GetValueOrDefault(name) ?? memberVariable(name);
             return SystemdCredential.NameIn(name) is { } credential ? find(credential) : CredentialVariables.Resolve(name, value, find);
         }
         catch (SettingsException failure)

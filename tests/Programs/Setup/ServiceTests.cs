@@ -145,6 +145,14 @@ public sealed class ServiceTests
         """);
 
     [Fact]
+    public void Check_SnapshotFileOfRoot_NeedsOnlyToBeReadable() => Run("""
+        install -d -m 700 -o etcd /var/lib/etcd/{,data/{,member/{,snap}}}; echo ETCD_DATA_DIR=/var/lib/etcd/data >$conf
+        snap=/var/lib/etcd/data/member/snap/0000000000000003-0000000000000065.snap
+        install -m 600 /dev/null $snap; fails /given/etcd check; says '65.snap belongs to user root'
+        chmod 644 $snap; /given/etcd check
+        """);
+
+    [Fact]
     public void Check_FindsWhatWouldEndTheStart_AndAReadableSecret() => Run("""
         install -d -o etcd /var/lib/etcd
         echo ETCD_LOG_OUTPUTS=/var/log/new.log >$conf; fails /given/etcd check; says 'new.log: permission denied'

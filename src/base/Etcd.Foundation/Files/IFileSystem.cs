@@ -22,6 +22,9 @@ public interface IFileSystem
     /// <summary>Why this process may not use an existing file or directory; null if it may.</summary>
     AccessProblem? FindAccessProblem(string path) => null;
 
+    /// <summary>As <see cref="FindAccessProblem"/>, for a file that is only read.</summary>
+    AccessProblem? FindReadingProblem(string path) => null;
+
     /// <summary>The process that holds <see cref="FileLockKind.FlockExclusive"/> of a file; null if none does, or it cannot be found out.</summary>
     int? FindLockHolder(string path) => null;
 

@@ -27,6 +27,8 @@ public sealed class RealFileSystem : IFileSystem
 
     public AccessProblem? FindAccessProblem(string path) => AccessProblem.Find(path);
 
+    public AccessProblem? FindReadingProblem(string path) => AccessProblem.FindForReading(path);
+
     public int? FindLockHolder(string path) => LockHolder.Find(path);
 
     public bool OverwritesInPlace(string directory) => FreeSpace.OverwritesInPlace(directory);

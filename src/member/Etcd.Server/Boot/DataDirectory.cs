@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Store.AtRest;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Boot;
 
@@ -72,8 +73,8 @@ internal static class DataDirectory
             return new BootException($"no space left on device: {problem.Message}", $"free some space where {options.DataDirectory} is, then start again; nothing is lost", cause: problem);
         if (DiskErrors.SimpleFixFor(problem) is { } fix)
             return new BootException(problem.Message, $"{fix}, and start again; nothing is lost", cause: problem);
-        AccessProblem? access = new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory }
-            .Where(files.DirectoryExists).SelectMany(folder => FilesOf(files, folder)).Select(files.FindAccessProblem).FirstOrDefault(static found => found is not null);
+        string[] own = [options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory];
+        AccessProblem? access = FindAccessProblem(files, own.Where(files.DirectoryExists).SelectMany(folder => FilesOf(files, folder)));
         string folders = options.WalDirectory.Length > 0 ? $"{options.DataDirectory} and {options.WalDirectory}" : options.DataDirectory;
         return access is not null
             ? MayNotUse(access, options)
@@ -84,7 +85,7 @@ internal static class DataDirectory
     {
         if (files.DirectoryExists(folder))
         {
-            if (FilesOf(files, folder).Where(path => path == folder || IsOurs(path)).Select(files.FindAccessProblem).FirstOrDefault(static found => found is not null) is { } problem)
+            if (FindAccessProblem(files, FilesOf(files, folder).Where(path => path == folder || IsOurs(path))) is { } problem)
                 throw MayNotUse(problem, options);
             return;
         }
@@ -106,6 +107,11 @@ internal static class DataDirectory
                     : $"choose another with {FolderFlag(folder, options)}");
         }
     }
+
+    /// <summary>A .snap file is never changed, and the rights of its folder decide whether it can be deleted.</summary>
+    private static AccessProblem? FindAccessProblem(IFileSystem files, IEnumerable<string> paths) => paths
+        .Select(path => SnapshotDirectory.IndexOf(path) is null ? files.FindAccessProblem(path) : files.FindReadingProblem(path))
+        .FirstOrDefault(static found => found is not null);
 
     /// <summary>Other people's files in the folder are their own affair.</summary>
     private static bool IsOurs(string path)

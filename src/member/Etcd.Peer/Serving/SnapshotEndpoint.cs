@@ -1,4 +1,3 @@
-using System.Buffers;
 using Etcd.Foundation.Memory;
 using Etcd.Http;
 using Etcd.Peer.Connections;
@@ -22,6 +21,9 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
 
     private int _running;
     private volatile FirstPart? _firstPart;
+
+    /// <summary>For the next part. The shared pool would leave each buffer with the short-lived thread that has saved its part.</summary>
+    private byte[]? _spareBuffer;
 
     public Task HandleAsync(HttpContext http, NetworkContext context) => AdmitAsync(http, context, SaveAsync);
 
@@ -80,25 +82,20 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
     private async Task<(int Status, string Text)> SavePartAsync(HttpContext http, FrameReader input, NetworkContext context, string sender)
     {
         long began = context.Clock.GetTimestamp();
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(SnapshotPart.MostEncodedBytes);
-        try
+        byte[] buffer = Interlocked.Exchange(ref _spareBuffer, null) ?? GC.AllocateUninitializedArray<byte>(SnapshotPart.MostEncodedBytes);
+        // A longer body is cut off, and then is not a part.
+        int bytes = await input.Remainder().ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, http.RequestAborted);
+        context.Metrics.ReceivedBytes.With(sender).Add(bytes);
+        if (await context.Member.SaveSnapshotPartAsync(buffer.AsMemory(0, bytes), http.RequestAborted) is not { } part)
+            return (StatusCodes.Status409Conflict, "the earlier parts of this snapshot are not here");
+        if (part.End < part.DatabaseBytes)
+            _spareBuffer = buffer;
+        if (part.Offset == 0)
         {
-            // A longer body is cut off, and then is not a part.
-            int bytes = await input.Remainder().ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, http.RequestAborted);
-            context.Metrics.ReceivedBytes.With(sender).Add(bytes);
-            if (await context.Member.SaveSnapshotPartAsync(buffer.AsMemory(0, bytes), http.RequestAborted) is not { } part)
-                return (StatusCodes.Status409Conflict, "the earlier parts of this snapshot are not here");
-            if (part.Offset == 0)
-            {
-                _firstPart = new FirstPart(part, began);
-                LogReceiving(context, sender, part.Index);
-            }
-            return (StatusCodes.Status204NoContent, "");
+            _firstPart = new FirstPart(part, began);
+            LogReceiving(context, sender, part.Index);
         }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
+        return (StatusCodes.Status204NoContent, "");
     }
 
     private async Task<(int Status, string Text)> SaveAsync(HttpContext http, FrameReader input, NetworkContext context, string sender)

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation;
@@ -26,6 +27,7 @@ internal sealed class SnapshotReceiver(
     private Arrived? _arrived;
     private SnapshotPart _last;
     private long _lastAt;
+    private ExceptionDispatchInfo? _failedWrite;
     private volatile Rejection? _withoutRoom;
     private bool _isStopped;
 
@@ -52,8 +54,13 @@ internal sealed class SnapshotReceiver(
     }
 
     /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotPartAsync"/>
-    public Task<SnapshotPart?> SavePartAsync(ReadOnlyMemory<byte> encoded, CancellationToken cancellationToken) =>
-        options.Executor.RunBlockingAsync(() => SavePart(encoded.Span, cancellationToken));
+    /// <remarks>A part is written while the next one arrives, which also reports a failure. Only the last part waits for the disk.</remarks>
+    public async Task<SnapshotPart?> SavePartAsync(ReadOnlyMemory<byte> encoded, CancellationToken cancellationToken)
+    {
+        SnapshotPart? taken = await options.Executor.RunBlockingAsync(() => TakePart(encoded.Span, cancellationToken));
+        _ = options.Executor.RunBlockingAsync(WriteBehind);
+        return taken;
+    }
 
     public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
 
@@ -92,21 +99,42 @@ internal sealed class SnapshotReceiver(
         }
     }
 
-    private SnapshotPart? SavePart(ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
+    private SnapshotPart? TakePart(ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
     {
         SnapshotPart part = SnapshotPart.ReadHead(encoded);
         lock (_lock)
         {
             if (_isStopped)
                 throw new IOException("the member is stopping");
+            WriteBehind();
+            ExceptionDispatchInfo? failure = Interlocked.Exchange(ref _failedWrite, null);
             if (part == _last)
                 return part; // Its response was lost.
             if (part.Offset == 0)
                 Begin(part);
-            else if (_incoming is null || !part.Follows(_last))
+            else
+                failure?.Throw();
+            if (_incoming is null || (part.Offset > 0 && !part.Follows(_last)))
                 return null;
-            Append(_incoming!, part, encoded, cancellationToken);
+            Append(_incoming, part, encoded, cancellationToken);
             return part;
+        }
+    }
+
+    private void WriteBehind()
+    {
+        lock (_lock)
+        {
+            try
+            {
+                _incoming?.WriteHeld();
+            }
+            catch (Exception failure)
+            {
+                // A failed sync cannot be repeated, and a full disk needs the room.
+                _failedWrite = ExceptionDispatchInfo.Capture(failure);
+                Drop();
+            }
         }
     }
 
@@ -137,27 +165,20 @@ internal sealed class SnapshotReceiver(
         Span<byte> plain = incoming.Buffer(part.Bytes);
         if (!SnapshotPart.TryUnpack(encoded, plain) || Crc32C.Update(_last.Crc, plain) != part.Crc)
             throw new IOException("the database was damaged on its way");
-        Write(incoming, part, plain, cancellationToken);
-        (_last, _lastAt) = (part, clock.GetTimestamp());
-    }
-
-    private void Write(SnapshotTransfer incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
-    {
-        try
+        incoming.Hold(part.Bytes);
+        if (part.End == part.DatabaseBytes)
         {
-            incoming.Write(plain);
-            if (part.End == part.DatabaseBytes)
+            try
             {
+                incoming.WriteHeld();
                 Complete(incoming, part.Index, cancellationToken);
+            }
+            finally
+            {
                 Drop();
             }
         }
-        catch
-        {
-            // A failed sync cannot be repeated, and a full disk needs the room.
-            Drop();
-            throw;
-        }
+        (_last, _lastAt) = (part, clock.GetTimestamp());
     }
 
     private void Drop()

@@ -90,13 +90,35 @@ public sealed class SnapshotReceiverTests : IDisposable
     }
 
     [Fact]
-    public async Task Disk_FullInTheMiddle_GetsItsRoomBack()
+    public async Task Part_IsTakenBeforeItIsWritten()
     {
-        await SaveAsync(Part(0));
+        using var isReleased = new ManualResetEventSlim();
+        _disk.Fault = operation =>
+            operation.Kind != DiskOperationKind.Write || isReleased.Wait(TimeSpan.FromSeconds(30)) ? DiskFault.None : DiskFault.NoSpace;
+        Assert.NotNull(await SaveAsync(Part(0)));
+        isReleased.Set();
+        await SaveAsync(Part(10));
+        await SaveAsync(Part(20));
+        AssertSaved();
+    }
+
+    [Fact]
+    public async Task Disk_FullInTheMiddle_FailsTheNextPart_AndGetsItsRoomBack()
+    {
         _disk.Fault = static operation => operation.Kind == DiskOperationKind.Write ? DiskFault.NoSpace : DiskFault.None;
+        await SaveAsync(Part(0));
         Assert.True(DiskErrors.IsNoSpace(await Assert.ThrowsAnyAsync<IOException>(() => SaveAsync(Part(10)))));
         Assert.Empty(_disk.List(_options.SnapDirectory));
         Assert.Null(await SaveAsync(Part(10)));
+    }
+
+    [Fact]
+    public async Task Disk_FullAtTheLastPart_FailsThatPart_AlsoIfItIsRepeated()
+    {
+        _disk.Fault = static operation => operation.Kind == DiskOperationKind.Write ? DiskFault.NoSpace : DiskFault.None;
+        for (int attempt = 0; attempt < 2; attempt++)
+            await Assert.ThrowsAnyAsync<IOException>(() => SaveAsync(GoldenPart));
+        Assert.Empty(_disk.List(_options.SnapDirectory));
     }
 
     [Fact]

@@ -56,7 +56,8 @@ internal sealed class Invocation(Command command, FlagSet flags, Terminal termin
 
     protected override void Dispose(bool disposing)
     {
-        foreach (IDisposable owned in _owned)
+        // The end of the process closes its connections. Cancelling a stream here would make .NET sort the names of all methods first.
+        foreach (IDisposable owned in Terminal.IsConsole ? [] : _owned)
             owned.Dispose();
     }
 }

@@ -137,6 +137,10 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>Only zeros follow this offset. It is below the length if the system knows that the rest was never written.</summary>
+    /// <remarks>Ask before reading, because Linux counts what is in its cache as written.</remarks>
+    long FindWrittenLength() => Length;
+
     /// <summary>Makes the next reads of a range come from the disk, except for writes that still wait for a sync. Never fails.</summary>
     /// <remarks>After a failed sync, Linux keeps showing the bytes that it could not write, also to the next process, whose syncs succeed.
     /// So a start calls this for what the last run may have been syncing, before it reads or maps that.</remarks>

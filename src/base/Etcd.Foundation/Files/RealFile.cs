@@ -128,6 +128,8 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
             PageCache.Evict(Handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
+    public long FindWrittenLength() => Os.Files.FindWrittenLength(this);
+
     public void DropCache(long offset, long length) => Os.Files.DropCache(this, offset, length);
 
     public void FreeSlowly(CancellationToken hurry)

@@ -47,6 +47,8 @@ internal abstract class OsFiles
     {
     }
 
+    public virtual long FindWrittenLength(RealFile file) => file.Length;
+
     public virtual void DropCache(RealFile file, long offset, long length)
     {
     }

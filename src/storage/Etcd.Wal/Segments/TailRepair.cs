@@ -72,7 +72,7 @@ internal static class TailRepair
     public static long EndOfData(IFile file, long start)
     {
         byte[] block = new byte[BlockBytes];
-        long used = start, length = file.Length;
+        long used = start, length = file.FindWrittenLength();
         for (long at = start; at < length; at += BlockBytes)
         {
             Span<byte> bytes = block.AsSpan(0, file.Read(at, block));

@@ -13,6 +13,24 @@ public sealed class RealFileSystemTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [OnlyOn(OsKind.Linux, "SEEK_DATA")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void WrittenLength_OfAPreallocatedFile_PassesItsHoles_AndEndsAfterItsLastWrite(bool isSynced)
+    {
+        const long Bytes = 64 << 20;
+        using IFile file = s_files.OpenFile(_folder.Combine("segment"), FileOpenMode.OpenOrCreate);
+        file.Preallocate(Bytes);
+        foreach (long offset in (long[])[0, 9_000_000, 30_000_000, Bytes - 1])
+        {
+            file.Write(offset, [1]);
+            if (isSynced)
+                file.SyncData();
+            Assert.InRange(file.FindWrittenLength(), offset + 1, Math.Min(offset + (4 << 20), Bytes));
+        }
+    }
+
     /// <summary>Monitoring shows this figure as the member's writes to the disk.</summary>
     [Fact]
     [OnlyOn(OsKind.Linux, "/proc")]

@@ -1,6 +1,5 @@
 using System.Runtime.Versioning;
 using Etcd.Foundation.Files;
-using Microsoft.Win32.SafeHandles;
 
 namespace Etcd.Foundation.Platform;
 
@@ -16,11 +15,7 @@ internal static class CacheDrop
     public static void Run(RealFile file, long offset, long length)
     {
         byte[] cached = GC.AllocateUninitializedArray<byte>(PartBytes);
-        long first = offset / PartBytes * PartBytes, end = first;
-        // Before the first read, whose read-ahead would make the preallocated rest of a file count as data.
-        while (end < offset + length && MayHaveDataFrom(file.Handle, end))
-            end += PartBytes;
-        for (long start = first; start < end; start += PartBytes)
+        for (long start = offset / PartBytes * PartBytes; start < offset + length; start += PartBytes)
         {
             try
             {
@@ -34,13 +29,6 @@ internal static class CacheDrop
                 PageCache.Evict(file.Handle, start, PartBytes);
             }
         }
-    }
-
-    /// <summary>False if nothing was ever written at or after that offset.</summary>
-    private static bool MayHaveDataFrom(SafeFileHandle handle, long offset)
-    {
-        const int SeekData = 3, NoMoreData = 6; // SEEK_DATA, ENXIO
-        return LinuxLibc.lseek(handle, offset, SeekData) >= 0 || Errno.Last != NoMoreData;
     }
 
     private static void RewriteUnreadable(RealFile file, long start, ReadOnlySpan<byte> cached)

@@ -83,10 +83,25 @@ internal sealed unsafe class LinuxFiles : UnixFiles
 
     public override void CopyRights(RealFile from, RealFile to) => FileRights.Copy(from.Handle, to.Handle);
 
+    public override long FindWrittenLength(RealFile file)
+    {
+        const int SeekData = 3, SeekHole = 4, NoMoreData = 6; // SEEK_DATA, SEEK_HOLE, ENXIO
+        long end = 0;
+        while (Environment.Is64BitProcess)
+        {
+            long data = LinuxLibc.lseek(file.Handle, end, SeekData);
+            if (data < 0 && Errno.Last == NoMoreData)
+                return end;
+            if (data < end || (end = LinuxLibc.lseek(file.Handle, data, SeekHole)) <= data)
+                break;
+        }
+        return file.Length;
+    }
+
     public override void DropCache(RealFile file, long offset, long length)
     {
         if (Environment.Is64BitProcess)
-            CacheDrop.Run(file, offset, Math.Min(length, file.Length - offset));
+            CacheDrop.Run(file, offset, Math.Min(length, FindWrittenLength(file) - offset));
     }
 
     public override long? FreeBytes(string directory) => Environment.Is64BitProcess ? FreeSpace.Of(directory) : base.FreeBytes(directory);

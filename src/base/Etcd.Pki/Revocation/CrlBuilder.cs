@@ -17,6 +17,9 @@ public sealed record RevokedCertificate(BigInteger Serial, DateTimeOffset Revoke
 /// which callers of cfssl have no way to give.</remarks>
 public static class CrlBuilder
 {
+    /// <summary>The most that an entry needs for its time, tags and lengths.</summary>
+    private const int BytesBesideSerial = 21;
+
     private static readonly DateTimeOffset s_firstGeneralizedTime = new(2050, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>Signs a list.</summary>
@@ -27,7 +30,9 @@ public static class CrlBuilder
     {
         if (!key.Matches(issuer.PublicKey))
             throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.KeyMismatch).WithFix("the certificate and the key do not belong together");
-        var contents = new AsnWriter(AsnEncodingRules.DER);
+        RevokedCertificate[] entries = [.. revoked];
+        // The writer grows by only 1 KB at a time, and copies everything each time.
+        var contents = new AsnWriter(AsnEncodingRules.DER, entries.Sum(static entry => entry.Serial.GetByteCount() + BytesBesideSerial));
         using (contents.PushSequence())
         {
             contents.WriteInteger(1); // Version 2.
@@ -35,7 +40,7 @@ public static class CrlBuilder
             contents.WriteEncodedValue(issuer.SubjectName.RawData);
             WriteTime(contents, thisUpdate);
             WriteTime(contents, nextUpdate);
-            WriteRevoked(contents, [.. revoked]);
+            WriteRevoked(contents, entries);
             WriteAuthorityKey(contents, KeyIdentifiers.SubjectOf(issuer));
         }
         var crl = new AsnWriter(AsnEncodingRules.DER);

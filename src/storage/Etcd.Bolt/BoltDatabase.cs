@@ -152,7 +152,7 @@ public sealed class BoltDatabase : IDisposable
         using BoltReadTransaction source = BeginRead();
         _ = FreePages.Reachable(source.View); // No page is used twice, so no bucket contains itself.
         using BoltDatabase target = OpenCopy(path, checksumPath: null, cancellation);
-        new Compaction(source, target, fillPercent, recordsPerCommit, cancellation).Run();
+        new Compaction(source, target, fillPercent, recordsPerCommit, cancellation) { StartsSyncs = true }.Run();
         target._file.File.Sync();
     }
 

@@ -17,6 +17,9 @@ internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target
     private int _records;
     private long _bytes;
 
+    /// <summary>The disk works beside the copy. Only for tools (<see cref="Foundation.Files.IFile.StartSync"/>).</summary>
+    public bool StartsSyncs { get; init; }
+
     /// <summary>Memory that a record takes in a transaction, about.</summary>
     public static long BytesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => 64L + key.Length + value.Length;
 
@@ -78,6 +81,8 @@ internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target
     {
         cancellation.ThrowIfCancellationRequested();
         _transaction!.Commit();
+        if (StartsSyncs)
+            target.File.StartSync();
         _transaction = target.BeginWrite();
         return Here();
     }

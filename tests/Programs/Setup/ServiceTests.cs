@@ -146,8 +146,8 @@ public sealed class ServiceTests
 
     [Fact]
     public void Check_SnapshotFileOfRoot_NeedsOnlyToBeReadable() => Run("""
-        install -d -m 700 -o etcd /var/lib/etcd/{,data/{,member/{,snap}}}; echo ETCD_DATA_DIR=/var/lib/etcd/data >$conf
-        snap=/var/lib/etcd/data/member/snap/0000000000000003-0000000000000065.snap
+        echo ETCD_DATA_DIR=/var/lib/etcd >$conf; mkdir -p /var/lib/etcd/member/snap; chown -R etcd /var/lib/etcd
+        snap=/var/lib/etcd/member/snap/0000000000000003-0000000000000065.snap
         install -m 600 /dev/null $snap; fails /given/etcd check; says '65.snap belongs to user root'
         chmod 644 $snap; /given/etcd check
         """);

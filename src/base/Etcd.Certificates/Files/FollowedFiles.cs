@@ -8,6 +8,7 @@ namespace Etcd.Certificates.Files;
 public sealed class FollowedFiles<TFiles, TParsed>(Func<TFiles> read, Func<TFiles, TParsed> parse)
     where TFiles : IEquatable<TFiles>
 {
+    private readonly Lock _lock = new();
     private volatile Known? _known;
 
     /// <summary>Of the last files that were usable. One read must have succeeded.</summary>
@@ -17,10 +18,13 @@ public sealed class FollowedFiles<TFiles, TParsed>(Func<TFiles> read, Func<TFile
     /// <exception cref="UnusableFileException">It does not have what it must have.</exception>
     public TParsed Read()
     {
-        TFiles files = read();
-        if (_known is not { } known || !known.Files.Equals(files))
-            _known = known = new(files, parse(files));
-        return known.Parsed;
+        lock (_lock)
+        {
+            TFiles files = read();
+            if (_known is null || !_known.Files.Equals(files))
+                _known = new(files, parse(files));
+            return _known.Parsed;
+        }
     }
 
     /// <summary>While the files are being replaced, <see cref="Last"/> may still do, and the next call looks again.</summary>

@@ -13,9 +13,14 @@ public sealed partial class MonitoringTests : IDisposable
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
+    /// <summary>The examples span days, which takes 16 s on a free core, and several times that beside the other tests.</summary>
     [Fact]
-    public void Rules_OwnExamples_Fire() =>
-        Assert.Contains("SUCCESS", RealTool.Run(RealTool.Require("promtool", "prometheus"), ["test", "rules", Path.ChangeExtension(s_rules, "test.yml")]).Succeeded().Output, StringComparison.Ordinal);
+    public void Rules_OwnExamples_Fire()
+    {
+        string[] arguments = ["test", "rules", Path.ChangeExtension(s_rules, "test.yml")];
+        ToolResult result = RealTool.Run(RealTool.Require("promtool", "prometheus"), arguments, limit: TimeSpan.FromMinutes(10));
+        Assert.Contains("SUCCESS", result.Succeeded().Output, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("etcd_archive_newest_recoverable_timestamp_seconds{job=\"etcd\"}")]

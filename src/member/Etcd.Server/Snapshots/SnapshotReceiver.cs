@@ -107,16 +107,16 @@ internal sealed class SnapshotReceiver(
             if (_isStopped)
                 throw new IOException("the member is stopping");
             WriteBehind();
-            ExceptionDispatchInfo? failure = Interlocked.Exchange(ref _failedWrite, null);
+            (ExceptionDispatchInfo? failure, _failedWrite) = (_failedWrite, null);
+            if (part.Offset > 0)
+                failure?.Throw();
             if (part == _last)
                 return part; // Its response was lost.
             if (part.Offset == 0)
                 Begin(part);
-            else
-                failure?.Throw();
-            if (_incoming is null || (part.Offset > 0 && !part.Follows(_last)))
+            else if (_incoming is null || !part.Follows(_last))
                 return null;
-            Append(_incoming, part, encoded, cancellationToken);
+            Append(_incoming!, part, encoded, cancellationToken);
             return part;
         }
     }

@@ -13,7 +13,7 @@ public sealed partial class MonitoringTests : IDisposable
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    /// <summary>The examples span days, which takes 16 s on a free core, and several times that beside the other tests.</summary>
+    /// <summary>The examples span days, which takes 9 s on an idle machine, and over a minute beside the other tests.</summary>
     [Fact]
     public void Rules_OwnExamples_Fire()
     {

@@ -44,6 +44,10 @@ internal sealed class Machines : IDisposable
     /// <summary>A command line for <c>etcdctl</c> with the files in that folder.</summary>
     public static string As(string folder, string arguments) => $"(. ./{folder}/etcdctl.env && etcdctl {arguments})";
 
+    /// <summary>As <see cref="As"/>, for a call that must reach that very member. Its files name the others too, once it knows them.</summary>
+    public static string At(string folder, string arguments) =>
+        $"(. ./{folder}/etcdctl.env && ETCDCTL_ENDPOINTS=${{ETCDCTL_ENDPOINTS%%,*}} etcdctl {arguments})";
+
     /// <returns>Its output and its notes.</returns>
     public async Task<string> RunAsync(string command, params string[] expected)
     {
@@ -120,7 +124,7 @@ internal sealed class Machines : IDisposable
         Array.ForEach(names, Kill);
         await Task.WhenAll(names.Select(name => StartAsync(name)));
         foreach (string name in names)
-            await RunAsync($"(. ./{name}/etcdctl.env && ETCDCTL_ENDPOINTS=${{ETCDCTL_ENDPOINTS%%,*}} etcdctl {Digest})", keys);
+            await RunAsync(At(name, Digest), keys);
         await UntilAsync(
             $"rm -rf drill; etcd init --name drill --address $NET.9 --dir drill --from $URL --copy {key} "
                 + $"&& etcdutl dump db drill/data key {key} | grep -ao last-write",

@@ -28,7 +28,7 @@ public sealed class RawDiskTests
             await site.StartAsync("b");
             await site.UntilVotersAsync(2);
             first = ReadSecrets(site);
-            await site.RunAsync(As("b", $"put {KeyName} 1"));
+            await site.RunAsync(At("b", $"put {KeyName} 1"));
             await site.RunAsync($"rm b/ssl/server.pem && {As("b", "pki rotate")} && test -s b/ssl/server.pem", "is complete");
             last = ReadSecrets(site);
             await site.StopAsync("b");
